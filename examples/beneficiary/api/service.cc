@@ -163,9 +163,9 @@ absl::StatusOr<ShownDetail> Service::Get(const app::Caller& caller, std::string_
   DAYBOOK_RETURN_IF_ERROR(CheckDetail(id));
   const absl::Status parked = CheckParked(id);
   while (true) {
-    const std::string model = models_.ServedVersion(DetailProjection::kName);
+    const std::string model = models_.VersionForTags(DetailProjection::kName);
     absl::StatusOr<Detail> found = queries_.detail().Get(id);
-    if (models_.ServedVersion(DetailProjection::kName) != model) continue;  // switched meanwhile
+    if (models_.VersionForTags(DetailProjection::kName) != model) continue;  // switched meanwhile
     const std::string client_id = found.ok() ? found->client_id : "";
     DAYBOOK_ASSIGN_OR_RETURN(Detail allowed,
                              UnlessParked(parked, IfAllowed(caller.readable, std::move(found), client_id)));

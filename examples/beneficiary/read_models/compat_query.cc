@@ -301,6 +301,7 @@ absl::StatusOr<CompatPage> CompatQuery::Impl::Page(const CompatRequest& request)
   std::string key;
   if (cached) {
     key = CacheKey(request);
+    daybook::AppendBigEndian64(key, model.Generation());  // a rebuild can change a page without its versions
     if (CompatPage page = cache.Find(key, now); page.body != nullptr) return page;
     DAYBOOK_ASSIGN_OR_RETURN(const Client client, LoadBoth(model, request));
     if (!client.known()) return UnknownClient(request);

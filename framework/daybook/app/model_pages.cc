@@ -14,6 +14,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/query.h"
+#include "daybook/projection/internal/rebuilds.h"
 
 namespace daybook::app {
 
@@ -24,6 +25,7 @@ namespace {
 using projection::ParkedKey;
 using projection::ProjectionRunner;
 using projection::Unpark;
+using projection::internal::Rebuilds;
 
 constexpr std::size_t kKeysOfPage = 100;
 // The versions take turns in being ahead, so this is much more than a switch takes.
@@ -37,6 +39,20 @@ http::Response JsonLine(const json::object& body) {
   return http::Response(http::StatusCode::kOk, http::kJson, ReplaceInvalidUtf8(json::serialize(body)) + "\n");
 }
 
+json::value RebuildJson(const std::optional<projection::internal::RebuildStatus>& rebuild) {
+  if (!rebuild) return nullptr;
+  const auto text = [](const absl::Status& why) {
+    return why.ok() ? nullptr : json::value(std::string(why.message()));
+  };
+  return json::object{
+      {"rows_are_wrong", rebuild->rows_are_wrong},
+      {"position", rebuild->position},
+      {"log_end", rebuild->log_end},
+      {"seconds_left", rebuild->time_left ? json::value(absl::ToInt64Seconds(*rebuild->time_left)) : nullptr},
+      {"waiting", text(rebuild->waiting)},
+      {"error", text(rebuild->error)}};
+}
+
 http::Response Models(const ProjectionRunner& runner) {
   json::array models;
   for (const projection::ProjectionStatus& status : runner.Status()) {
@@ -47,6 +63,9 @@ http::Response Models(const ProjectionRunner& runner) {
         {"lag_events", status.lag_events},
         {"served", status.served},
         {"seconds_left", status.time_left ? json::value(absl::ToInt64Seconds(*status.time_left)) : nullptr},
+        {"rebuilds_online", Rebuilds::Of(runner).CheckPossible(status.name).ok()},
+        {"rebuild", RebuildJson(Rebuilds::Of(runner).StatusOf(status.name))},
+        {"generation", absl::StrCat(Rebuilds::Of(runner).GenerationOf(status.name))},
         {"parked_events", status.parked.events},
         {"parked_keys", status.parked.keys},
         {"oldest_parked_at", ParkedTime(status.parked.oldest)},
@@ -112,6 +131,23 @@ absl::StatusOr<http::Response> RemoveVersion(ProjectionRunner& runner, const htt
   return JsonLine({{"removed", true}});
 }
 
+absl::StatusOr<http::Response> ChangeRebuild(Rebuilds& rebuilds, const http::Request& request) {
+  if (!request.raw_query().empty() && request.raw_query() != "wrong") {
+    return absl::InvalidArgumentError("The only parameter is ?wrong, without a value.");
+  }
+  const auto old_rows = request.raw_query().empty() ? Rebuilds::OldRows::kServed : Rebuilds::OldRows::kWrong;
+  const std::string model(request.PathParam("model"));
+  if (request.method() == http::Method::kDelete) {
+    DAYBOOK_RETURN_IF_ERROR(rebuilds.Cancel(model, old_rows));
+    return JsonLine({{"cancelled", true}});
+  }
+  DAYBOOK_RETURN_IF_ERROR(rebuilds.CheckPossible(model));
+  DAYBOOK_RETURN_IF_ERROR(rebuilds.CheckFirstEvents());
+  const std::uint64_t generation = rebuilds.GenerationOf(model);
+  DAYBOOK_RETURN_IF_ERROR(rebuilds.Request(model, old_rows));
+  return JsonLine({{"old_generation", absl::StrCat(generation)}});
+}
+
 }  // namespace
 
 void AddModelPages(ProjectionRunner& runner, http::Router& router) {
@@ -124,6 +160,9 @@ void AddModelPages(ProjectionRunner& runner, http::Router& router) {
   router.Add(
       http::Method::kDelete, "/models/{model}",
       AdminAction(http::Answering([&runner](const http::Request& request) { return RemoveVersion(runner, request); })));
+  const auto rebuild = [&runner](const http::Request& request) { return ChangeRebuild(Rebuilds::Of(runner), request); };
+  router.Add(http::Method::kPut, "/models/{model}/rebuild", AdminAction(http::Answering(rebuild)));
+  router.Add(http::Method::kDelete, "/models/{model}/rebuild", AdminAction(http::Answering(rebuild)));
   router.Add(http::Method::kGet, "/models/{model}/parked",
              http::Answering([&runner](const http::Request& request) { return ParkedPage(runner, request); }));
   router.Add(http::Method::kPost, "/models/{model}/parked:retry", AdminAction(Releasing(runner, Unpark::kRetry)));

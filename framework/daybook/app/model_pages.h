@@ -13,6 +13,8 @@ namespace daybook::app {
 //   GET  /models                                       where each stands
 //   POST /models/{model}:serve                         serve this version, at once for all readers
 //   DELETE /models/{model}                             remove a version that is not served
+//   PUT  /models/{model}/rebuild                       rebuild it online; with ?wrong, serve no old rows meanwhile
+//   DELETE /models/{model}/rebuild                     cancel that; with ?wrong, also if its rows are marked as wrong
 //   GET  /models/{model}/parked?after=KEY              what it could not apply, up to 100 keys
 //   POST /models/{model}/parked:retry?key=KEY          or ?all instead of a key; also :skip and :drop
 //

@@ -289,7 +289,7 @@ absl::Status Pipeline::CheckRow(std::string_view model, const StreamId& stream) 
 
 absl::Status Pipeline::CheckCaughtUp(std::string_view model) const {
   if (impl_->engine != nullptr) {
-    DAYBOOK_RETURN_IF_ERROR(internal::EngineCore::Of(*impl_->engine).gates().CheckPartitionsOf(model));
+    DAYBOOK_RETURN_IF_ERROR(internal::EngineCore::Of(*impl_->engine).gates().CheckAvailable(model));
   }
   const auto flag = impl_->caught_up.find(model);
   const bool has_flag = flag != impl_->caught_up.end();  // a version that was removed has none

@@ -17,14 +17,17 @@
 #include "daybook/app/app.h"
 #include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/app/internal/startup/scratch_copy.h"
+#include "daybook/app/internal/upgrade/placement_guard.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/log_place.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/projection/internal/keys.h"
 #include "daybook/projection/internal/model_marks.h"
+#include "daybook/projection/internal/rebuilds.h"
 #include "daybook/projection/read_model.h"
 #include "daybook/store/internal/data_layout.h"
+#include "daybook/store/internal/split_streams.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/store/rocks/internal/directory_check.h"
@@ -83,12 +86,29 @@ absl::Status CheckDensities(const std::vector<store::EventStore*>& logs, VerifyR
   return absl::OkStatus();
 }
 
+// Returns whether a stream is split. Read models cannot be rebuilt then.
+absl::StatusOr<bool> CheckPlaces(const App& app, const std::vector<store::EventStore*>& logs, VerifyReport& report) {
+  if (logs.size() == 1) return false;
+  const auto read = [&](std::size_t partition) { return logs[partition]->ReadAll(Position(1)); };
+  DAYBOOK_ASSIGN_OR_RETURN(const auto splits, store::internal::FindSplitStreams(logs.size(), read));
+  for (const auto& split : splits) Find(report, store::internal::DescribeSplit(split));
+  if (!splits.empty()) {
+    absl::StrAppend(&report.findings.back(), ". ", store::internal::kSplitAdvice);
+    return true;
+  }
+  internal::PlacementGuard placement(app.aggregates(), logs, {}, "verify");  // no note has this name, so it reads all
+  for (const internal::Finding& finding : placement.Check()) Find(report, finding.text);
+  return false;
+}
+
 // Lets the service's projections run on `read_models` until they are at the log's end. What they could not apply is a
 // finding.
 absl::Status CatchUp(const App& app, const std::vector<store::EventStore*>& logs, store::KeyValue& read_models,
                      projection::ProjectorOptions options, VerifyReport& report, std::vector<std::string>& models) {
   projection::ProjectionRunner runner(logs, read_models, std::move(options));
   DAYBOOK_RETURN_IF_ERROR(app.AddModels(read_models, runner));
+  auto& rebuilds = projection::internal::Rebuilds::Of(runner);
+  rebuilds.Forbid(absl::FailedPreconditionError("--verify replaces no rows"));
   runner.Start();
   LogPlaces ends;
   for (const store::EventStore* const log : logs) {
@@ -97,7 +117,7 @@ absl::Status CatchUp(const App& app, const std::vector<store::EventStore*>& logs
   DAYBOOK_RETURN_IF_ERROR(runner.CatchUp(ends, kCatchUpMax));
   runner.Stop();
   for (const projection::ProjectionStatus& status : runner.Status()) {
-    models.push_back(status.name);
+    (rebuilds.StaysWrong(status.name) ? report.models_to_rebuild : models).push_back(status.name);
     if (status.parked.events == 0) continue;
     Find(report, absl::StrCat(status.name, ": ", status.parked.events, " events could not be applied and are parked"));
   }
@@ -190,6 +210,7 @@ absl::StatusOr<VerifyReport> OpenAndVerify(const App& app, const std::string& da
   DAYBOOK_RETURN_IF_ERROR(internal::CheckSchemas(app.aggregates(), schemas));  // before the read models catch up
   if (!partial.partitions_elsewhere.empty()) {
     DAYBOOK_RETURN_IF_ERROR(CheckDensities(logs, partial));
+    DAYBOOK_RETURN_IF_ERROR(CheckPlaces(app, logs, partial).status());
     return partial;
   }
   // Such read models can be compared only after the replica has caught up with the journal.
@@ -214,6 +235,8 @@ absl::StatusOr<VerifyReport> VerifyStores(const App& app, const std::vector<stor
                                           store::KeyValue& read_models) {
   VerifyReport report;
   DAYBOOK_RETURN_IF_ERROR(CheckDensities(logs, report));
+  DAYBOOK_ASSIGN_OR_RETURN(const bool has_splits, CheckPlaces(app, logs, report));
+  if (has_splits) return report;
   std::vector<std::string> models;  // without versions that were removed
   DAYBOOK_RETURN_IF_ERROR(CatchUp(app, logs, read_models, {}, report, models));
   const std::unique_ptr<store::KeyValue> rebuilt = store::NewMemoryKeyValue();
@@ -251,6 +274,9 @@ absl::Status PrintVerification(const App& app, const std::string& data_dir, std:
   if (!report.partitions_elsewhere.empty()) {
     out << "NOT CHECKED: the read models, and partitions " << absl::StrJoin(report.partitions_elsewhere, ", ")
         << ", which are on other instances. Verify a backup to check everything.\n";
+  }
+  for (const std::string& model : report.models_to_rebuild) {
+    out << "NOT CHECKED: the read model " << model << ", which this program rebuilds when it starts.\n";
   }
   out << report.events << " events of " << report.streams << " streams, " << report.rows
       << " rows of read models: " << (report.findings.empty() ? "sound" : "NOT SOUND") << std::endl;

@@ -25,6 +25,8 @@ struct VerifyReport {
   std::vector<std::string> findings;  // empty if the data is consistent; at most 100
   // The partitions that an instance with --copies lacks. If there are any, the read models are not compared.
   std::vector<std::uint32_t> partitions_elsewhere = {};
+  // The read models that this program rebuilds when it starts, without serving their rows. They are not compared.
+  std::vector<std::string> models_to_rebuild = {};
 };
 
 // Checks that the log has no gaps in its positions, stream revisions or commands, and that every read model equals a

@@ -67,6 +67,38 @@ struct CheckOns : std::false_type {};
 template <class P, class... Es>
 struct CheckOns<P, std::variant<Es...>> : std::bool_constant<(CheckOn<P, Es>::kOk && ...)> {};
 
+struct CatchAllOn {
+  template <class Any>
+  static std::false_type On(const Any&, ViewWriter&);
+};
+
+// The added catch-all ties with P's own, so only a more specific overload of P wins.
+template <class P>
+struct WithCatchAll : P, CatchAllOn {
+  using CatchAllOn::On;
+  using P::On;
+};
+
+// No template parameter is deduced from braces.
+template <class P, class Input>
+concept HasPlainOn = requires(const Input& input, ViewWriter& out) {
+  P::On({input}, out);
+};
+
+template <class P, class Input>
+concept BeatsCatchAll = !std::is_final_v<P> && requires(const Input& input, ViewWriter& out) {
+  { WithCatchAll<P>::On(input, out) } -> std::same_as<void>;
+};
+
+// Whether an overload other than a catch-all takes the input. Precondition: P has an On.
+template <class P, class Input>
+concept HasOwnOn = HasPlainOn<P, Input> || BeatsCatchAll<P, Input>;
+
+template <class P, class Events>
+inline constexpr bool kNamesAnEvent = false;
+template <class P, class... Es>
+inline constexpr bool kNamesAnEvent<P, std::variant<Es...>> = (HasOwnOn<P, Recorded<Es>> || ...);
+
 }  // namespace internal
 
 // A projection of the events of one or more aggregates: one overload of On per event.
@@ -76,6 +108,8 @@ struct CheckOns<P, std::variant<Es...>> : std::bool_constant<(CheckOn<P, Es>::kO
 //     static void On(const daybook::Recorded<pb::Registered>&, daybook::ViewWriter&);   // …one each
 //   };
 //   static_assert(daybook::ProjectionOf<Directory, Payee>);
+//
+// Beside these overloads, `static void On(const auto&, daybook::ViewWriter&) {}` ignores all other events.
 //
 // If an event cannot be applied, it is parked, and all later events with the same parking key wait behind it. For a
 // projection of one aggregate this key is the stream. With several aggregates there is none, because their streams may

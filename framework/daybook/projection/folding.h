@@ -34,6 +34,17 @@ template <class P, class A>
 concept MeansToFold = requires(P& projection, Folded<typename A::State>& folded, ViewWriter& out) {
   projection.On(folded, out);
 };
+
+template <class P, class A>
+concept NamesState = daybook::internal::HasOwnOn<P, Folded<typename A::State>>;
+template <class P, class A>
+concept NamesEvent = daybook::internal::kNamesAnEvent<P, typename A::Event>;
+template <class P, class A>
+concept NamesOnlyEvents = !NamesState<P, A> && NamesEvent<P, A>;
+
+// A catch-all accepts both states and events, so the other overloads decide.
+template <class P, class... As>
+concept TakesStates = (FoldsAggregate<P, As> && ...) && ((NamesState<P, As> || ...) || !(NamesEvent<P, As> || ...));
 }  // namespace internal
 
 // A projection of aggregates' states rather than of their single events: one overload of On per aggregate, called once
@@ -56,7 +67,7 @@ template <class P, class... Aggregates>
 concept FoldingProjectionOf = sizeof...(Aggregates) > 0 && requires {
   { P::kName } -> std::convertible_to<std::string_view>;
 }
-&&(internal::FoldsAggregate<P, Aggregates>&&...);
+&&internal::TakesStates<P, Aggregates...>;
 
 }  // namespace daybook::projection
 

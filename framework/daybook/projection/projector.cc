@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "daybook/base/check.h"
 #include "daybook/base/internal/wait.h"
+#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/packed_position.h"
@@ -62,6 +63,14 @@ std::optional<absl::Duration> TimeLeft(const Progress& row, Position log_end, co
   return (clock.Monotonic() - row.started_at) * (left / done);
 }
 
+// A model with wrong rows counts as one that is being built, or as stopped if its rebuild has failed.
+void ShowWrongRows(const internal::RebuildStatus& rebuild, ProjectionStatus& status) {
+  status.caught_up = false;
+  status.error = rebuild.error;
+  status.waiting = rebuild.waiting.ok() ? rebuild.waiting : WithReason(rebuild.waiting, "CATCHING_UP");
+  status.time_left = rebuild.time_left;
+}
+
 }  // namespace
 
 bool ProjectionStatus::IsPast(const LogPlaces& places) const {
@@ -109,12 +118,19 @@ absl::Status ProjectionRunner::AddBody(std::unique_ptr<internal::ProjectionBody>
     return absl::AlreadyExistsError(absl::StrCat("projection ", ToAbsl(body->name()), " was added before"));
   }
   DAYBOOK_RETURN_IF_ERROR(body->CheckUpcasters());
-  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, impl_->models.OpenTable(body->name()));
+  if (body->has_only_catch_all()) {
+    Log(LogLevel::kWarning,
+        "a projection has only a generic On, so it gets folded states and no events. Declare its parameter as "
+        "Folded<State> or Recorded<E>",
+        {{"projection", std::string(body->name())}});
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const auto table, internal::OpenLiveTable(impl_->models, body->name()));
   DAYBOOK_ASSIGN_OR_RETURN(const std::size_t index, impl_->board.AddName(body->name()));
   body->LimitMemory(impl_->options.fold_cache_bytes_max);
   body->SetPartitions(static_cast<std::uint32_t>(impl_->sources.size()));
   impl_->workers.push_back(std::make_unique<internal::Worker>(
       index, std::move(body), impl_->sources, impl_->options.partition, impl_->models, table, impl_->board));
+  impl_->rebuilds.Add(*impl_->workers.back());
   impl_->was_ready.emplace_back(false);
   impl_->board.SetParked(index, impl_->workers.back()->parked());
   return absl::OkStatus();
@@ -143,34 +159,49 @@ void ProjectionRunner::Start() {
   DAYBOOK_CHECK(!impl_->started, "a runner starts once");
   impl_->started = true;
   impl_->started_at = impl_->options.clock->Monotonic();
-  internal::Worker::Settings settings;
+  internal::Worker::Settings& settings = impl_->settings;
   settings.limits = {impl_->options.batch_events_max, impl_->options.batch_bytes_max};
   settings.known_elsewhere = [impl = impl_.get()](std::string_view type) { return impl->KnownElsewhere(type); };
   settings.on_shown = impl_->options.on_shown;
   settings.clock = impl_->options.clock;
   settings.parked = {impl_->options.parked_events_max, impl_->options.parked_bytes_max};
   const absl::Status versions = impl_->versions.Load(impl_->options.builds_old_versions);
-  absl::MutexLock lock(&impl_->stop_mu);
   const std::size_t logs = impl_->sources.size();
-  for (std::size_t i = 0; i < impl_->workers.size(); ++i) {
-    internal::Worker* const worker = impl_->workers[i].get();
-    impl_->threads.resize((i + 1) * logs);
-    // Adding a removed version has made its table again.
-    const bool removed = versions.ok() && impl_->versions.IsRemoved(worker->name());
-    const absl::Status status = removed ? impl_->models.DropTable(worker->name()) : versions;
-    if (!status.ok()) {
-      for (std::size_t log = 0; log < logs; ++log) impl_->board.Failed(i * logs + log, status);
-    } else if (!removed) {
-      for (std::size_t log = 0; log < logs; ++log) {
-        impl_->threads[i * logs + log] = daybook::internal::StartThread(
-            "p:" + std::string(worker->name()), [worker, log, settings] { worker->Run(log, settings); });
-      }
-    }
+  {
+    absl::MutexLock lock(&impl_->stop_mu);
+    impl_->threads.resize(impl_->workers.size() * logs);
   }
+  for (std::size_t i = 0; i < impl_->workers.size(); ++i) {
+    const std::string_view name = impl_->workers[i]->name();
+    absl::Status status = versions;
+    if (status.ok()) {  // adding a removed version has made its table again
+      status = impl_->versions.IsRemoved(name) ? internal::DropModel(impl_->models, name) : impl_->rebuilds.Start(name);
+    }
+    for (std::size_t log = 0; log < logs && !status.ok(); ++log) impl_->board.Failed(i * logs + log, status);
+  }
+  absl::MutexLock lock(&impl_->stop_mu);
   impl_->StartExternals();
 }
 
+void ProjectionRunner::Impl::StartWorker(std::size_t number) {
+  internal::Worker* const worker = workers[number].get();
+  absl::MutexLock lock(&stop_mu);
+  for (std::size_t log = 0; log < sources.size(); ++log) {
+    threads[number * sources.size() + log] = daybook::internal::StartThread(
+        "p:" + std::string(worker->name()), [this, worker, log] { worker->Run(log, settings); });
+  }
+}
+
+void ProjectionRunner::Impl::StopWorker(std::size_t number) {
+  workers[number]->Cancel();
+  std::vector<std::jthread> ended;  // joined after the lock is released
+  absl::MutexLock lock(&stop_mu);
+  const std::size_t end = std::min(threads.size(), (number + 1) * sources.size());
+  for (std::size_t i = number * sources.size(); i < end; ++i) ended.push_back(std::move(threads[i]));
+}
+
 void ProjectionRunner::Stop() {
+  for (const auto& worker : impl_->workers) impl_->rebuilds.Stop(worker->name());  // first, because they start workers
   for (const auto& worker : impl_->workers) worker->Cancel();
   {
     absl::MutexLock lock(&impl_->stop_mu);
@@ -226,8 +257,8 @@ absl::StatusOr<ReadModel> ProjectionRunner::Model(std::string_view name) const {
   }
   const internal::Worker* const worker = Find(name);
   if (worker == nullptr) return NoSuchProjection(name);
-  if (const auto* const family = impl_->versions.Find(name)) return ReadModel(impl_->models, family->table);
-  return ReadModel(impl_->models, worker->table());
+  const auto* const family = impl_->versions.Find(name);
+  return internal::ServedTables::Follow(impl_->models, family != nullptr ? family->tables : worker->tables());
 }
 
 absl::StatusOr<std::vector<ParkedKey>> ProjectionRunner::Parked(std::string_view name, std::string_view after,
@@ -368,6 +399,9 @@ std::vector<ProjectionStatus> ProjectionRunner::Status() const {
     status.parked = own.front().parked->Count();
     status.served = !impl_->versions.IsIdle(status.name);
     status.time_left = TimeLeft(row, log_end, *impl_->options.clock);
+    if (impl_->rebuilds.HasWrongRows(status.name)) {
+      ShowWrongRows(impl_->rebuilds.StatusOf(status.name).value_or(internal::RebuildStatus()), status);
+    }
   }
   return out;
 }
@@ -385,7 +419,11 @@ absl::Status ProjectionRunner::Readiness() const {
     const Progress row = Sum(own);
     if (!row.caught_up && !impl_->OnlyUnreachable(own).ok()) impl_->was_ready[i] = true;
     if (impl_->versions.IsIdle(name)) continue;
-    if (!row.error.ok()) {
+    if (impl_->rebuilds.HasWrongRows(name)) {
+      const internal::RebuildStatus rebuild = impl_->rebuilds.StatusOf(name).value_or(internal::RebuildStatus());
+      if (!rebuild.error.ok()) stopped.push_back(absl::StrCat(name, " cannot be rebuilt: ", rebuild.error.message()));
+      behind.push_back(absl::StrCat(name, " is being rebuilt, and is at ", rebuild.position, " of ", rebuild.log_end));
+    } else if (!row.error.ok()) {
       const std::string reason = ReasonOf(row.error);
       stopped.push_back(absl::StrCat(name, ": ", reason, reason.empty() ? "" : ": ", row.error.message()));
     } else if (!row.caught_up && !impl_->was_ready[i]) {
@@ -407,7 +445,9 @@ absl::Status ProjectionRunner::DropTable(std::string_view name) {
   if (impl_->board.Find(name)) {
     return absl::FailedPreconditionError(absl::StrCat("table ", ToAbsl(name), " belongs to a projection in use"));
   }
-  return impl_->models.DropTable(name);
+  DAYBOOK_RETURN_IF_ERROR(internal::DropSpareTable(impl_->models, name));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string live, internal::LiveTableOf(impl_->models, name));
+  return impl_->models.DropTable(live);
 }
 
 }  // namespace daybook::projection

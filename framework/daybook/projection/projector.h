@@ -33,6 +33,7 @@ namespace daybook::projection {
 
 namespace internal {
 class ExternalModel;
+class Rebuilds;
 struct RowIndex;
 class Worker;
 }  // namespace internal
@@ -191,6 +192,8 @@ class ProjectionRunner {
 
   // The version that answers for `name`: itself, if there is only one.
   std::string ServedVersion(std::string_view name) const;
+  // Like ServedVersion, with a suffix that changes whenever the rows are rebuilt. Pass it to History::TagOf as `model`.
+  std::string VersionForTags(std::string_view name) const;
   // How many logs there are.
   std::size_t partitions() const;
   // All names without the versions that are not served.
@@ -253,6 +256,7 @@ class ProjectionRunner {
   absl::Status DropTable(std::string_view name);
 
  private:
+  friend class internal::Rebuilds;
   struct Impl;
 
   static std::unique_ptr<Impl> MakeImpl(const std::vector<store::EventStore*>& logs, store::KeyValue& read_models,

@@ -25,7 +25,7 @@ absl::Status ProjectionRunner::Replace(std::string_view newer, std::string_view 
     auto out = std::make_unique<Versions::Version>();
     out->name = name;
     out->is_external = External(name) != nullptr;
-    if (!out->is_external) out->table = Find(name)->table();
+    if (!out->is_external) out->table = Find(name)->slot();
     out->index = *index;
     return out;
   };
@@ -49,6 +49,13 @@ std::string ProjectionRunner::ServedVersion(std::string_view name) const {
   return family == nullptr ? std::string(name) : family->Served().name;
 }
 
+std::string ProjectionRunner::VersionForTags(std::string_view name) const {
+  std::string served = ServedVersion(name);
+  const std::uint64_t generation = impl_->rebuilds.GenerationOf(served);
+  if (generation != 0) absl::StrAppend(&served, ".v", generation);
+  return served;
+}
+
 std::vector<std::string> ProjectionRunner::ServedNames() const {
   std::vector<std::string> names = Names();
   std::erase_if(names, [this](const std::string& name) { return impl_->versions.IsIdle(name); });
@@ -70,14 +77,12 @@ struct Switch {
   static void Try(const std::shared_ptr<Switch>& self, ReachedHandler done) {
     Versions::Version& version = *self->family.versions[self->place];
     bool is_removed = false;
-    const LogPlaces ahead =
-        self->board.IfLevel([&self] { return self->family.Served().index; }, version.index,
-                            [&self, &version, &is_removed] {
-                              is_removed = version.is_removed;
-                              if (is_removed) return;
-                              self->family.served.store(self->place, std::memory_order_release);
-                              self->family.table->store(version.table.value(), std::memory_order_release);
-                            });
+    const LogPlaces ahead = self->board.IfLevel([&self] { return self->family.Served().index; }, version.index,
+                                                [&self, &version, &is_removed] {
+                                                  is_removed = version.is_removed;
+                                                  if (is_removed) return;
+                                                  self->family.served.store(self->place, std::memory_order_release);
+                                                });
     if (is_removed) return done(absl::NotFoundError(absl::StrCat("the data of ", version.name, " was removed")));
     if (ahead.empty()) {
       Log(LogLevel::kInfo, "another version of a read model is served", {{"projection", version.name}});
@@ -150,17 +155,9 @@ absl::Status ProjectionRunner::RemoveVersion(std::string_view name) {
         absl::StrCat(ToAbsl(name), " is served: only a version that another one has replaced can be removed"));
   }
   DAYBOOK_RETURN_IF_ERROR(impl_->versions.Store(*impl_->versions.Find(name)));
-  worker->Cancel();
-  std::vector<std::jthread> ended;
-  {
-    absl::MutexLock lock(&impl_->stop_mu);
-    for (std::size_t i = 0; i < impl_->sources.size() && *index + i < impl_->threads.size(); ++i) {
-      ended.push_back(std::move(impl_->threads[*index + i]));
-    }
-  }
-  if (ended.empty() || !ended.front().joinable()) return absl::OkStatus();  // it was removed before
-  ended.clear();                                                            // joins
-  return impl_->models.DropTable(name);
+  impl_->rebuilds.Stop(name);
+  impl_->StopWorker(*index / impl_->sources.size());
+  return internal::DropModel(impl_->models, name);
 }
 
 absl::Status ProjectionRunner::CatchUp(Position position, absl::Duration timeout) {
@@ -170,7 +167,7 @@ absl::Status ProjectionRunner::CatchUp(Position position, absl::Duration timeout
 
 absl::Status ProjectionRunner::CatchUp(const LogPlaces& places, absl::Duration timeout) {
   for (const std::string& name : Names()) {
-    if (impl_->versions.IsRemoved(name)) continue;
+    if (impl_->versions.IsRemoved(name) || impl_->rebuilds.StaysWrong(name)) continue;
     const absl::Status status =
         Await([&](ReachedHandler done) { impl_->board.WhenReached({name}, places, timeout, std::move(done)); });
     if (!status.ok() && ReasonOf(status) != "CHANGES_PARKED") return status;

@@ -15,6 +15,11 @@
 
 namespace daybook::projection {
 
+namespace internal {
+struct ModelTable;
+struct ServedTables;
+}  // namespace internal
+
 // What a projection has written, for those who answer queries from it.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(ReadModel directory, runner.Model("directory.v1"));
@@ -26,6 +31,7 @@ namespace daybook::projection {
 //   1. Each call sees whole batches of the projection: never half of a command.
 //   2. What Snapshot() gives does not change; several reads that must agree go through one.
 //   3. If the read model has several versions, each call sees the one that is served, and a snapshot stays with it.
+//   4. The same holds for the rows before and after a rebuild. A snapshot keeps the old ones for up to a minute.
 class ReadModel {
  public:
   // Reads `table` as it is at each call.
@@ -39,6 +45,7 @@ class ReadModel {
   static absl::StatusOr<ReadModel> Open(store::KeyValue& models, std::string_view name);
 
   // As store::KeyValueReader: nullopt or false = no such key; kDataLoss = damaged; kNotFound = the table was dropped.
+  // kUnavailable (reason CATCHING_UP), also from a scan: the rows are known to be wrong, and await their rebuild.
   absl::StatusOr<std::optional<std::string>> Get(std::string_view key) const;
   absl::StatusOr<bool> AppendTo(std::string_view key, std::string& out) const;
 
@@ -54,6 +61,9 @@ class ReadModel {
   // store::KeyValue::ChangeNumber of the store that holds the model, also in a snapshot.
   std::uint64_t ChangeNumber() const { return live_->ChangeNumber(); }
 
+  // Returns a number that changes whenever a runner's model is rebuilt; 0 if it never was. Add it to the keys of caches.
+  std::uint64_t Generation() const;
+
   // The position up to which the log is folded into what this model shows; 0 = nothing yet. Of several partitions: in
   // the first one.
   absl::StatusOr<daybook::Position> ReachedPosition() const;
@@ -61,6 +71,8 @@ class ReadModel {
   absl::StatusOr<std::uint64_t> ParkedEvents() const;
 
  private:
+  friend struct internal::ServedTables;
+
   store::TableId table() const {
     return followed_ == nullptr ? table_ : store::TableId(followed_->load(std::memory_order_acquire));
   }
@@ -69,6 +81,9 @@ class ReadModel {
   std::shared_ptr<const store::KeyValueReader> snapshot_;
   store::TableId table_;
   std::shared_ptr<const std::atomic<std::uint32_t>> followed_;  // null: it is table_
+  // A runner's model follows `served_` instead, and its snapshots keep their table from being dropped.
+  std::shared_ptr<const internal::ServedTables> served_;
+  std::shared_ptr<const internal::ModelTable> pinned_;
 };
 
 }  // namespace daybook::projection

@@ -17,21 +17,12 @@
 
 #include "daybook/core/aggregate.h"
 #include "daybook/core/projection.h"
+#include "daybook/projection/folding.h"
 #include "daybook/testing/fake_ids.h"
-
-namespace daybook::projection {
-template <class State>
-struct Folded;
-}  // namespace daybook::projection
 
 namespace daybook::testing {
 
 namespace internal {
-
-template <class P, class State>
-concept ProjectsState = requires(const projection::Folded<State>& folded, ViewWriter& out) {
-  P::On(folded, out);
-};
 
 // A read model in memory, which refuses the same keys as a stored one.
 class SpecRows final : public ViewWriter {
@@ -157,7 +148,7 @@ class ProjectionSpec {
 
   template <class A, class... Es>
   static constexpr bool kEmits = (daybook::internal::IsAlternativeOf<Es, typename A::Event>::value && ...);
-  static constexpr bool kFolds = (internal::ProjectsState<P, typename Aggregates::State> && ...);
+  static constexpr bool kFolds = projection::internal::TakesStates<P, Aggregates...>;
 
   template <class A, class... Es>
   void Apply(Model& model, std::string_view key, const Es&... events) const {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/http/query.h"
 #include "daybook/tool/admin_client.h"
@@ -41,29 +42,37 @@ A new version of a read model (App::Replaces) is built next to the old one:
   daybook models 127.0.0.1:9091 serve payees.v2             serve this version; also to roll back to the old one
   daybook models 127.0.0.1:9091 remove payees.v1            remove the data of a version that is not served
 
-To build a read model again from the log, stop the service:
+A rebuild reads all events again. It concerns one instance, and continues if you interrupt this command:
 
+  daybook models 127.0.0.1:9091 rebuild payees.v1           build new rows beside the served ones, and then switch
+  daybook models 127.0.0.1:9091 cancel payees.v1            cancel the rebuild, and keep the old rows
   daybook models /var/lib/payees rebuild payees.v1          remove its data; the service builds it when it starts
 
+  --wrong           with rebuild: the old rows are wrong, so respond with 503 meanwhile. With cancel: serve them again
   --admin=ADDRESS   the same as SERVICE
   --json            print JSON
 )";
 
-constexpr std::array<std::string_view, 7> kCommands = {"parked", "retry", "skip", "drop", "serve", "remove", "rebuild"};
+constexpr std::array<std::string_view, 8> kCommands = {"parked", "retry",  "skip",    "drop",
+                                                       "serve",  "remove", "rebuild", "cancel"};
+constexpr absl::Duration kRebuildPollMax = absl::Seconds(2);
 
 struct Call {
   std::string service = "127.0.0.1:9091";
   bool json = false;
   bool all = false;
+  bool wrong = false;
   std::vector<std::string> words;  // command, model, key
 };
 
 absl::StatusOr<Call> ReadCall(const std::vector<std::string>& arguments) {
-  DAYBOOK_ASSIGN_OR_RETURN(const Arguments given, Arguments::Parse("models", arguments, {"admin=", "json", "all"}));
+  DAYBOOK_ASSIGN_OR_RETURN(const Arguments given,
+                           Arguments::Parse("models", arguments, {"admin=", "json", "all", "wrong"}));
   Call call;
   call.words = given.words();
   call.json = given.Has("json");
   call.all = given.Has("all");
+  call.wrong = given.Has("wrong");
   if (const auto admin = given.Value("admin")) {
     call.service = *admin;
   } else if (!call.words.empty() && std::find(kCommands.begin(), kCommands.end(), call.words[0]) == kCommands.end()) {
@@ -73,7 +82,25 @@ absl::StatusOr<Call> ReadCall(const std::vector<std::string>& arguments) {
   return call;
 }
 
+// Returns null if no rebuild is under way or has failed.
+const json::object* RebuildOf(const json::value& model) {
+  const json::value* const rebuild = model.as_object().if_contains("rebuild");
+  return rebuild == nullptr ? nullptr : rebuild->if_object();
+}
+
+std::string DescribeRebuild(const json::object& rebuild) {
+  if (!rebuild.at("error").is_null()) return "the rebuild has failed: " + PlainText(rebuild.at("error"));
+  std::string text = absl::StrCat("rebuilding: ", PlainText(rebuild.at("position")), " of ",
+                                  PlainText(rebuild.at("log_end")), " events");
+  if (!rebuild.at("waiting").is_null()) return absl::StrCat(text, "; ", PlainText(rebuild.at("waiting")));
+  if (!rebuild.at("seconds_left").is_null())
+    absl::StrAppend(&text, ", about ", PlainText(rebuild.at("seconds_left")), " s left");
+  return text;
+}
+
 std::string StateOf(const json::value& model) {
+  const json::object* const rebuild = RebuildOf(model);
+  if (rebuild != nullptr && rebuild->at("rows_are_wrong") == true) return "WRONG, not served";
   if (!model.at("error").is_null()) return "STOPPED";
   const json::value* const served = model.as_object().if_contains("served");
   const std::string state = served == nullptr ? "" : served->as_bool() ? "served" : "not served";
@@ -97,6 +124,8 @@ void PrintModels(const json::value& answer, const std::string& service, std::ost
   for (const json::value& model : models) {
     const std::string name = PlainText(model.at("name"));
     if (!model.at("error").is_null()) out << "\n" << name << " has stopped: " << PlainText(model.at("error")) << "\n";
+    if (const json::object* const rebuild = RebuildOf(model))
+      out << "\n" << name << ": " << DescribeRebuild(*rebuild) << "\n";
     if (model.at("parked_events") == 0) continue;
     out << "\n"
         << name << " could not apply " << PlainText(model.at("parked_events")) << " events: daybook models " << service
@@ -132,6 +161,16 @@ absl::StatusOr<Action> ActionOf(const Call& call) {
   if (words.empty()) return Action{http::Method::kGet, "/models", &PrintModels};
   const std::string& command = words[0];
   const std::string model = words.size() < 2 ? "" : absl::StrCat("/models/", http::PercentEncode(words[1]));
+  const std::string rebuild = model + (call.wrong ? "/rebuild?wrong" : "/rebuild");
+  if (command == "rebuild" && words.size() == 2) {
+    return Action{http::Method::kPut, rebuild,
+                  [](const json::value&, const std::string&, std::ostream& out) { out << "rebuilt\n"; }};
+  }
+  if (command == "cancel" && words.size() == 2) {
+    return Action{http::Method::kDelete, rebuild,
+                  [](const json::value&, const std::string&, std::ostream& out) { out << "cancelled\n"; }};
+  }
+  if (call.wrong) return absl::InvalidArgumentError("--wrong belongs to `rebuild MODEL` and `cancel MODEL`");
   if (command == "serve" && words.size() == 2) {
     return Action{http::Method::kPost, model + ":serve",
                   [](const json::value&, const std::string&, std::ostream& out) { out << "served\n"; }};
@@ -152,11 +191,6 @@ absl::StatusOr<Action> ActionOf(const Call& call) {
     }
     return absl::InvalidArgumentError(
         absl::StrCat("name a model, and a key or --all, as in: daybook models ", command, " payees.v1 payee/7"));
-  }
-  if (command == "rebuild" && words.size() == 2) {
-    return absl::FailedPreconditionError(
-        "a running service uses its read models. Stop it and name its data directory, or give the read model a new "
-        "version: App::Replaces");
   }
   return absl::InvalidArgumentError("invalid combination of arguments; see daybook models --help");
 }
@@ -186,13 +220,35 @@ absl::Status RunStored(const Call& call, std::ostream& out) {
   return absl::OkStatus();
 }
 
+// Prints the progress until the model has another generation than `started` names.
+absl::StatusOr<json::value> AwaitRebuild(const Call& call, const json::value& started, std::ostream& out) {
+  std::string shown;
+  for (absl::Duration pause = absl::Milliseconds(100);; pause = std::min(2 * pause, kRebuildPollMax)) {
+    daybook::internal::Sleep(pause);
+    const absl::StatusOr<json::value> answer = AskAdminForJson(call.service, http::Method::kGet, "/models");
+    if (!answer.ok()) return Annotate(answer.status(), "the rebuild is requested, but its progress is unknown");
+    const json::array& models = answer->at("models").as_array();
+    const auto* const model =
+        std::ranges::find(models, call.words[1], [](const json::value& one) { return PlainText(one.at("name")); });
+    if (model == models.end()) return absl::AbortedError("the read model was removed");
+    const json::object* const rebuild = RebuildOf(*model);
+    if (rebuild == nullptr) {
+      if (model->at("generation") == started.at("old_generation"))
+        return absl::AbortedError("the rebuild was cancelled");
+      return json::object{{"rebuilt", call.words[1]}};
+    }
+    const std::string progress = DescribeRebuild(*rebuild);
+    if (!rebuild->at("error").is_null()) return absl::FailedPreconditionError(progress);
+    if (!call.json && std::exchange(shown, progress) != progress) out << progress << std::endl;
+  }
+}
+
 absl::Status RunModels(const std::vector<std::string>& arguments, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(const Call call, ReadCall(arguments));
-  const absl::StatusOr<Action> action = ActionOf(call);
-  if (absl::IsInvalidArgument(action.status())) return action.status();
+  DAYBOOK_ASSIGN_OR_RETURN(const Action action, ActionOf(call));
   if (!IsAdminAddress(call.service)) return RunStored(call, out);
-  DAYBOOK_RETURN_IF_ERROR(action.status());
-  const absl::StatusOr<json::value> answer = AskAdminForJson(call.service, action->method, action->target);
+  absl::StatusOr<json::value> answer = AskAdminForJson(call.service, action.method, action.target);
+  if (answer.ok() && action.method == http::Method::kPut) answer = AwaitRebuild(call, *answer, out);
   if (absl::IsNotFound(answer.status()) && call.words.empty()) {
     return absl::FailedPreconditionError(absl::StrCat("the service at ", call.service, " has no read models"));
   }
@@ -203,7 +259,7 @@ absl::Status RunModels(const std::vector<std::string>& arguments, std::ostream& 
   if (call.json) {
     out << json::serialize(*answer) << "\n";
   } else {
-    action->print(*answer, call.service, out);
+    action.print(*answer, call.service, out);
   }
   return absl::OkStatus();
 }

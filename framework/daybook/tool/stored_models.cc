@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 #include <cstdint>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/model_marks.h"
+#include "daybook/projection/internal/model_tables.h"
 #include "daybook/projection/read_model.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_key_value.h"
@@ -25,14 +27,6 @@ namespace json = boost::json;
 using store::internal::kReadModelsFolder;
 
 namespace {
-
-constexpr char kVersions[] = "served_versions";  // no read model, but which versions are served
-
-std::vector<std::string> ModelsIn(const store::KeyValue& store) {
-  std::vector<std::string> names = store.TableNames();
-  std::erase(names, kVersions);
-  return names;
-}
 
 bool HasModels(const std::vector<StoreFolder>& stores) {
   return std::any_of(stores.begin(), stores.end(),
@@ -62,7 +56,8 @@ absl::StatusOr<json::value> StoredModels(const std::string& name) {
       WithAdvice(store::ReadRocksKeyValue((source->directory() / kReadModelsFolder).string()), name));
   std::uint64_t events = 0;
   for (const auto& log : logs) events += log->end().value();
-  for (const std::string& table : ModelsIn(*store)) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> names, projection::internal::StoredModelNames(*store));
+  for (const std::string& table : names) {
     DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, projection::ReadModel::Open(*store, table));
     DAYBOOK_ASSIGN_OR_RETURN(const Position position, projection::internal::TotalPosition(model));
     DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t parked, model.ParkedEvents());
@@ -98,10 +93,14 @@ absl::Status RemoveStoredModel(const std::string& directory, const std::string& 
   const std::string path = (std::filesystem::path(directory) / kReadModelsFolder).string();
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> store,
                            WithAdvice(store::OpenRocksKeyValue({.path = path}), directory));
-  const std::vector<std::string> names = ModelsIn(*store);
-  if (std::find(names.begin(), names.end(), model) != names.end()) return store->DropTable(model);
-  return absl::NotFoundError(
-      absl::StrCat("there is no read model ", model, " in ", path, ", only ", absl::StrJoin(names, ", ")));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> names, projection::internal::StoredModelNames(*store));
+  if (std::ranges::count(names, model) == 0) {
+    return absl::NotFoundError(
+        absl::StrCat("there is no read model ", model, " in ", path, ", only ", absl::StrJoin(names, ", ")));
+  }
+  const std::string note = projection::internal::RemovedModelFile(directory, model);  // the new rows get new ETags
+  if (!std::ofstream(note)) return absl::UnavailableError(note + " cannot be created. Check the disk");
+  return projection::internal::DropModel(*store, model);
 }
 
 }  // namespace daybook::tool

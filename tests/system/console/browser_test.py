@@ -140,6 +140,17 @@ class BrowserTest(ConsoleCase):
         self.press("account/gamma.USD ")
         self.see("Changes in revision 1")
 
+    def test_a_read_model_is_rebuilt_online(self):
+        self.start_transfers()
+        self.park_event()
+        self.service.request("PUT", "/models/audit.v1/rebuild", edge="admin")
+        self.open("#/models")
+        self.see("rebuild failed", "would lack changes")
+        self.fault.unlink()
+        self.press("Rebuild", "tr:has([data-target^='models/audit.v1/rebuild'])")
+        self.press("Rebuild", "dialog")
+        self.until(lambda: self.model("audit.v1")["parked_events"] == 0)
+
     def test_a_parked_event_is_repaired(self):
         self.start_transfers()
         self.park_event()

@@ -116,13 +116,23 @@ class RoutesTest(ConsoleCase):
             self.assertEqual(verify(TRANSFERS, self.data)[0], code)
             self.start_transfers()
 
+    def test_an_online_rebuild_has_the_indexes_and_leaves_out_to_do_lists(self):
+        self.start_accounts()
+        self.client.wait_while(self.create_account(), status="STATUS_CREATED")
+        self.assertEqual(self.status("PUT /models/accounts.v1/rebuild?wrong=false"), 400)
+        self.assertEqual(self.status("PUT /models/accounts.v1/rebuild"), 200)
+        self.until(lambda: self.model("accounts.v1")["generation"] != "0")
+        self.assertEqual(len(self.client.call("GET", "/accounts?q=img&sort=holder")["items"]), 1)
+        for model in self.get("/models")["models"]:
+            self.assertEqual(model["rebuilds_online"], not model["name"].startswith("todo."))
+
     def test_other_sites_can_neither_act_nor_read(self):
         self.start_accounts("--erasure_sweep=24h")
         rebound = {"Host": "other.example", "Origin": "http://other.example"}
         for line in ("POST /models/accounts.v1:serve", "DELETE /models/x", "POST /models/accounts.v1/parked:drop?all",
                      "POST /dead-letters/1:discard", "POST /dead-letters:resend", "POST /erasures/sweep",
                      "POST /checkpoints", "PUT /log_level", "POST /console/processes:retry", "PUT /console/rebuilds/x",
-                     "POST /console/processes:resolve"):
+                     "POST /console/processes:resolve", "PUT /models/x/rebuild", "DELETE /models/x/rebuild"):
             for headers in (rebound, {"Origin": "http://127.0.0.1:1"}, {"Origin": "null"}):
                 self.assertEqual(self.status(line, **headers), 403, line)
             self.assertNotEqual(self.status(line, Origin=self.url[:-1]), 403, line)

@@ -8,6 +8,7 @@ import json
 import pathlib
 import sys
 import time
+import urllib.request
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.system.parcels import case
@@ -24,6 +25,10 @@ class ModelsTest(case.ParcelsCase):
             if sum(model["parked_events"] for model in models) == parked and not any(m["lag_events"] for m in models):
                 return
             time.sleep(0.01)
+
+    def etag(self, path: str) -> str:
+        with urllib.request.urlopen(f"http://{self.rest}{path}", timeout=60) as response:
+            return str(response.headers["ETag"])
 
     def test_models_are_repaired_and_replaced(self) -> None:
         self.start(1)
@@ -71,7 +76,12 @@ class ModelsTest(case.ParcelsCase):
         self.assertIn('"to":"RIGA"', self.send("GET", path)[1])
         self.assertNotIn("parcels.v1", self.models())
 
-        self.assertIn("Stop it and name its data directory", self.models("rebuild", "parcels.v2", fails=True))
+        self.assertIn("there is no projection", self.models("rebuild", "parcels.v1", fails=True))
+        self.assertIn("is not being rebuilt", self.models("cancel", "parcels.v2", fails=True))
+        old_tag = self.etag(path)
+        self.assertIn("rebuilt", self.models("rebuild", "parcels.v2", "--wrong"))
+        self.assertIn('"to":"RIGA"', self.send("GET", path, If_None_Match=old_tag)[1])
+        new_tag = self.etag(path)
         self.kill()
         self.assertIn("there is no read model parcels.v9",
                       self.daybook("models", self.data_dir, "rebuild", "parcels.v9", code=1))
@@ -79,7 +89,10 @@ class ModelsTest(case.ParcelsCase):
         self.assertNotIn("parcels.v2", self.daybook("models", self.data_dir))
         self.start(2)
         self.wait_until_level(parked=0)
-        self.assertIn('"to":"RIGA"', self.send("GET", path)[1])
+        self.assertIn('"to":"RIGA"', self.send("GET", path, If_None_Match=old_tag)[1])
+        self.assertEqual(self.send("GET", path, If_None_Match=new_tag)[0], 304)
+        status, body = self.send("PATCH", path, '{"grams":14}', If_Match=new_tag, Content_Type="application/json")
+        self.assertLess(status, 300, body)
 
 
 if __name__ == "__main__":

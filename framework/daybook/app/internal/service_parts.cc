@@ -6,8 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/conditions.h"
 #include "daybook/app/internal/lists/list_index.h"
+#include "daybook/app/internal/startup/model_records.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/projection/internal/model_tables.h"
 
 namespace daybook::app::internal {
 
@@ -28,10 +30,8 @@ absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, 
   for (const std::string& warning : parts.warnings) {
     Log(LogLevel::kWarning, "a declaration may be wrong", {{"why", warning}});
   }
-  const std::vector<std::string> tables = read_models.TableNames();
-  for (const std::string& replaced : parts.replaced_models) {
-    if (std::find(tables.begin(), tables.end(), replaced) == tables.end()) continue;
-    DAYBOOK_RETURN_IF_ERROR(read_models.DropTable(replaced));
+  for (const std::string& model : ModelsToDelete(parts)) {
+    DAYBOOK_RETURN_IF_ERROR(projection::internal::DropModel(read_models, model));
   }
   const auto upcasters = [&parts](std::string_view category) {
     for (const AggregatePart& aggregate : parts.aggregates) {
@@ -41,11 +41,7 @@ absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, 
   };
   for (const ModelPart& model : parts.models) {
     if (!model.is_wanted || model.is_wanted()) DAYBOOK_RETURN_IF_ERROR(model.add(runner, upcasters));
-    // The embedded form of this read model would miss later erasures.
-    const bool has_moved =
-        model.is_external && model.is_wanted() && std::ranges::count(parts.models, model.name, &ModelPart::name) > 1;
-    if (has_moved && std::ranges::count(read_models.TableNames(), model.name) > 0)
-      DAYBOOK_RETURN_IF_ERROR(read_models.DropTable(model.name));
+    if (RunsEmbedded(model)) DAYBOOK_RETURN_IF_ERROR(RecordOrRebuild(parts, model, read_models, runner));
   }
   for (const VersionPart& version : parts.versions) {
     if (version.newer.empty()) {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
+#include <filesystem>
 #include <fstream>
 #include <memory>
 #include <optional>
@@ -18,6 +19,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
+#include "daybook/app/internal/startup/model_rebuilds.h"
 #include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/app/schemas.h"
 #include "daybook/app/state_page.h"
@@ -27,6 +29,7 @@
 #include "daybook/codec/internal/stored_schemas.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/process/saga.h"
+#include "daybook/projection/internal/keys.h"
 #include "daybook/runtime/replay.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/testing/eventually.h"
@@ -212,6 +215,20 @@ class VersioningTest : public ::testing::Test {
     EXPECT_TRUE(engine_->models().CatchUp(Position(4), absl::Minutes(1)).ok());
     return engine_->models().Model(model)->Get(key)->value_or("");
   }
+  // Returns what `app` would do to the read models of the open engine.
+  std::string PlannedModels(const App& app) {
+    EXPECT_EQ(engine_->models().CatchUp(Position(4), absl::Minutes(1)), absl::OkStatus());
+    const internal::Findings findings = internal::PlanModels(app.parts(), engine_->read_models()).value();
+    std::string text;
+    for (const internal::Finding& finding : findings) text += finding.text;
+    return text;
+  }
+  // Makes the table look like one of release 0.4.0.
+  void ForgetFolds(std::string_view model) {
+    store::WriteBatch batch;
+    batch.Delete(*engine_->read_models().OpenTable(model), projection::internal::kFoldsKey);
+    EXPECT_EQ(engine_->read_models().Write(batch, store::Durability::kSynced), absl::OkStatus());
+  }
   bool Reaches(const StreamId& stream) {
     return testing::Eventually([&] { return engine_->store().Head(stream)->revision != Revision(); });
   }
@@ -294,15 +311,82 @@ App AppServing() {
   return app;
 }
 
-TEST_F(VersioningTest, RowsThatWouldBeMisreadAreRefusedUntilTheyAreRebuilt) {
+TEST_F(VersioningTest, RowsThatWouldBeMisreadAreRebuilt) {
   ASSERT_EQ(Open(AppServing<pb::ContactChanged>()), "");
-  Row("journal.v1", "all");
-  EXPECT_THAT(Open(AppServing<pb::Swapped>()),
-              AllOf(HasSubstr("email is renumbered"), HasSubstr("rebuild journal.v1")));
-  EXPECT_EQ(Open(AppServing<pb::WithoutPhone>()), "");
-  EXPECT_THAT(Open(AppServing<pb::WithFax>()), HasSubstr("its number 2 is reused for fax"));
-  EXPECT_EQ(Open(AppOf<OldContact>().Replaced("journal.v1")), "");
-  EXPECT_EQ(Open(AppServing<pb::Swapped>()), "");
+  EXPECT_THAT(PlannedModels(AppServing<pb::Swapped>()), HasSubstr("email is renumbered"));
+  EXPECT_EQ(PlannedModels(AppServing<pb::WithoutPhone>()), "");
+  ASSERT_EQ(Open(AppServing<pb::WithoutPhone>()), "");
+  EXPECT_THAT(PlannedModels(AppServing<pb::WithFax>()), HasSubstr("its number 2 is reused for fax"));
+  ASSERT_EQ(Open(AppServing<pb::WithFax>()), "");
+  EXPECT_EQ(PlannedModels(AppServing<pb::WithFax>()), "");
+  EXPECT_NE(engine_->models().Model("journal.v1")->Generation(), 0U);
+  EXPECT_THAT(PlannedModels(AppOf<OldContact>().Replaced("journal.v1").Project<Cards, OldContact>()),
+              AllOf(HasSubstr("journal.v1 is replaced"), HasSubstr("cards.v1 is new")));
+  ASSERT_EQ(Open(AppOf<OldContact>().Replaced("journal.v1")), "");
+  EXPECT_TRUE(engine_->read_models().TableNames().empty());
+}
+
+TEST_F(VersioningTest, RowsThatAreAheadOfTheLogAreNotRebuilt) {
+  const testing::TemporaryDirectory older;
+  std::filesystem::copy(data_ + "/events", older.path(), std::filesystem::copy_options::recursive);
+  ASSERT_EQ(Open(AppServing<pb::ContactChanged>()), "");
+  ASSERT_TRUE(engine_->executor<OldContact>().ExecuteAndWait("a", pb::View(), {}).ok());
+  ASSERT_TRUE(engine_->models().CatchUp(Position(5), absl::Minutes(1)).ok());
+  engine_.reset();
+  std::filesystem::remove_all(data_ + "/events");
+  std::filesystem::copy(older.path(), data_ + "/events", std::filesystem::copy_options::recursive);
+  EXPECT_THAT(Open(AppServing<pb::Swapped>()), AllOf(HasSubstr("needs a rebuild"), HasSubstr("daybook promote")));
+}
+
+struct RecountedContact : OldContact {
+  static constexpr int kFoldVersion = 1;
+  static void Evolve(State& state, const auto&) { state.set_views(state.views() + 1); }
+};
+
+template <class A>
+App AppWithCards(AggregateOptions options = {}) {
+  App app = AppOf<A>(std::move(options));
+  app.Project<Cards, A>();
+  return app;
+}
+
+TEST_F(VersioningTest, AnotherFoldRebuildsTheStoredStatesAlsoAfterARollback) {
+  ASSERT_EQ(Open(AppWithCards<OldContact>()), "");
+  EXPECT_THAT(PlannedModels(AppWithCards<Contact>(Splitting())), HasSubstr("versioning_test.v1.Viewed="));
+  engine_.reset();
+  std::ostringstream out;
+  EXPECT_EQ(PrintVerification(AppWithCards<RecountedContact>(), data_, out), absl::OkStatus());
+  EXPECT_THAT(out.str(), HasSubstr("NOT CHECKED: the read model cards.v1"));
+
+  ASSERT_EQ(Open(AppWithCards<RecountedContact>()), "");
+  EXPECT_NE(engine_->models().Model("cards.v1")->Get("a").value_or(std::nullopt), "4:views: 2");
+  EXPECT_EQ(Row("cards.v1", "a"), "4:views: 4");
+  engine_.reset();
+  EXPECT_GT(Verify(AppWithCards<RecountedContact>(), data_).value().rows, 0U);
+  ASSERT_EQ(Open(AppWithCards<OldContact>()), "");
+  EXPECT_EQ(Row("cards.v1", "a"), "4:views: 2");
+}
+
+TEST_F(VersioningTest, ATableWithoutARecordedFoldIsAdopted) {
+  ASSERT_EQ(Open(AppWithCards<RecountedContact>()), "");
+  ForgetFolds("cards.v1");
+  EXPECT_EQ(PlannedModels(AppWithCards<OldContact>()), "");
+  ASSERT_EQ(Open(AppWithCards<RecountedContact>()), "");
+  EXPECT_THAT(PlannedModels(AppWithCards<OldContact>()), HasSubstr("folded with (contact kFoldVersion=1)"));
+}
+
+struct CatchAllCards {
+  static constexpr std::string_view kName = Cards::kName;
+  static void On(const Recorded<pb::ContactChanged>& r, ViewWriter& out) { out.Put(r.stream.key(), r.event.email()); }
+  static void On(const auto&, ViewWriter&) {}
+};
+
+TEST_F(VersioningTest, ACatchAllThatAnEarlierReleaseTookForAFoldIsRebuilt) {
+  ASSERT_EQ(Open(AppWithCards<OldContact>()), "");
+  Row("cards.v1", "a");
+  ForgetFolds("cards.v1");
+  ASSERT_EQ(Open(AppOf<OldContact>().Project<CatchAllCards, OldContact>()), "");
+  EXPECT_EQ(Row("cards.v1", "a"), "b@x");
 }
 
 struct SwappedContact : OldContact {
@@ -318,7 +402,7 @@ struct SwappedCards {
 TEST_F(VersioningTest, TheStatesThatAReadModelFoldsAreCompared) {
   ASSERT_EQ(Open(AppOf<OldContact>().Project<Cards, OldContact>()), "");
   Row("cards.v1", "a");
-  EXPECT_THAT(Open(AppOf<SwappedContact>().Project<SwappedCards, SwappedContact>()),
+  EXPECT_THAT(PlannedModels(AppOf<SwappedContact>().Project<SwappedCards, SwappedContact>()),
               HasSubstr("ContactState.email is renumbered"));
 }
 

@@ -1,6 +1,13 @@
 // The view Read models.
 
+function rebuildState({error, waiting, seconds_left: left}) {
+  if (error) return [chip("rebuild failed", "bad"), h("p", error)];
+  return [chip(isPresent(left) ? `rebuilding, about ${number(left)} s left` : "rebuilding", "warn"),
+          waiting && h("p", waiting)];
+}
+
 function modelState(model) {
+  if (model.rebuild?.rows_are_wrong) return chip("wrong, not served", "bad");
   if (model.error) return [chip("stopped", "bad"), h("p", model.error)];
   if (model.waiting) return [chip("waiting", "warn"), h("p", model.waiting)];
   if (isPresent(model.seconds_left)) return chip(`building, about ${number(model.seconds_left)} s left`, "warn");
@@ -8,14 +15,30 @@ function modelState(model) {
   return model.served ? chip("served", "good") : chip("not served");
 }
 
-function modelActions({name, served}, rebuilds) {
+function onlineActions({name, rebuild}) {
+  const path = `models/${name}/rebuild`;
+  const isWrong = rebuild?.rows_are_wrong;
+  return [
+    (!rebuild || rebuild.error) &&
+      action("Rebuild", path, `Rebuild ${name} on this instance? It switches to the new rows once they are complete.`,
+             "PUT"),
+    rebuild && !isWrong && action("Cancel rebuild", path, `Cancel the rebuild of ${name}?`, "DELETE"),
+    !isWrong && action("Mark as wrong", `${path}?wrong`, `Stop serving ${name} on this instance, and rebuild it? Its ` +
+                       "reads get 503, and the instance is not ready, until that has finished.", "PUT"),
+  ];
+}
+
+function modelActions(model, rebuilds) {
+  const {name, served, rebuilds_online: isOnline} = model;
   const rebuild = `console/rebuilds/${name}`;
   return h("div.row",
     !served && action("Switch to it", `models/${name}:serve`, `Serve ${name} to all readers of this instance?`),
     !served && action("Remove", `models/${name}`, `Remove the data of ${name}? You cannot switch to it again.`,
                       "DELETE"),
+    isOnline && onlineActions(model),
     rebuilds && (rebuilds.models.includes(name) ?
       [action("Keep data", rebuild, `Cancel the rebuild of ${name}?`, "DELETE"), chip("restart to rebuild", "warn")] :
+      !isOnline &&
       action("Rebuild", rebuild, `Rebuild ${name} from the log when this instance next starts? It is unavailable ` +
                                  "from then until it has caught up.", "PUT")));
 }
@@ -46,10 +69,12 @@ async function modelsView(parameters, memory) {
   memory.map = map;
   const row = (model) => {
     const {process, first_version: first = model.name} = map?.readers?.find((one) => one.name === model.name) ?? {};
-    const share = model.log_end ? model.position / model.log_end : 1;
+    const {position, log_end: end} = model.rebuild && !model.rebuild.error ? model.rebuild : model;
+    const share = end ? position / end : 1;
     return [
       [model.name, first !== model.name && note(`a version of ${first}`), process && note("a process's to-do list")],
-      modelState(model), model.log_end !== null && h("progress", {value: share, "aria-label": "Progress"}),
+      [modelState(model), model.rebuild && [" ", rebuildState(model.rebuild)]],
+      model.log_end !== null && h("progress", {value: share, "aria-label": "Progress"}),
       number(model.position), number(model.lag_events), number(model.parked_events), modelActions(model, rebuilds),
     ];
   };

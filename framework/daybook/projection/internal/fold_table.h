@@ -46,6 +46,7 @@ class FoldTable {
 
   // Reads the row under a stream's key if the stream has no state row.
   void ReadStatesFromRows(RowToState to_state) { to_state_ = to_state; }
+  RowToState row_to_state() const { return to_state_; }
   void LimitMemory(std::size_t bytes_max) { bytes_max_ = bytes_max; }
 
   // The entry to fold `event` into, already counted as folded; `empty` is the state of a new stream. Valid until the

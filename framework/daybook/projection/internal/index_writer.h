@@ -24,6 +24,9 @@ class IndexWriter {
 
   // Call it before Prepare.
   void Define(RowIndex index) { index_ = std::move(index); }
+  const RowIndex& index() const { return index_; }
+  // Continues with another table. Prepare must follow.
+  void UseTable(store::TableId table) { table_ = table; }
 
   // Builds, rebuilds or removes the stored index, unless it matches the definition. `progress` identifies what the
   // table has applied. kCancelled: `is_cancelled` returned true, and the next call starts again.
@@ -39,7 +42,7 @@ class IndexWriter {
                        absl::FunctionRef<void(const store::KeyValueCursor&, store::WriteBatch&)> change);
 
   store::KeyValue& models_;
-  const store::TableId table_;
+  store::TableId table_;
   RowIndex index_;
 };
 

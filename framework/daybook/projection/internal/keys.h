@@ -27,6 +27,13 @@ inline constexpr std::string_view kSchemasKey{"\0a", 2};
 inline constexpr std::string_view kIndexMarkKey{"\0b", 2};
 inline constexpr std::string_view kIndexEntryPrefix{"\0i", 2};  // + hash of a term + key of the row
 
+// --verify compares none of these either.
+inline constexpr std::string_view kDroppedPrefix{"\0D", 2};  // + text of a stream whose state lacks dropped events
+inline constexpr std::string_view kFoldsKey{"\0F", 2};
+inline constexpr std::string_view kGenerationKey{"\0G", 2};
+inline constexpr std::string_view kRebuildKey{"\0R", 2};
+inline constexpr std::string_view kRoleKey{"\0T", 2};
+
 // The table that says which version of a read model is served.
 inline constexpr std::string_view kVersionsTable = "served_versions";
 

@@ -28,6 +28,9 @@ class LargeValues {
   LargeValues(const store::KeyValue& models, store::TableId table, IdOf id_of = &Hash128)
       : models_(models), table_(table), id_of_(id_of) {}
 
+  // Continues with another table. Load must follow.
+  void UseTable(store::TableId table) { table_ = table; }
+
   // Finds the rows that are in pieces. kDataLoss: they are not `expected` many.
   absl::Status Load(std::uint64_t expected);
   // What was last added to a batch is not stored. So the next Put or Delete looks at what is there.
@@ -58,7 +61,7 @@ class LargeValues {
   void Remember(std::string_view key, Value value);
 
   const store::KeyValue& models_;
-  const store::TableId table_;
+  store::TableId table_;
   const IdOf id_of_;
   bool is_loaded_ = false;  // whether `keys_` is what is stored
   StringSet keys_;          // of rows in pieces

@@ -6,17 +6,17 @@
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/checkpoint.h"
 #include "daybook/projection/internal/keys.h"
+#include "daybook/projection/internal/model_tables.h"
 #include "daybook/store/internal/data_layout.h"
 
 namespace daybook::projection::internal {
 
 absl::StatusOr<std::vector<ModelMark>> ReadModelMarks(store::KeyValue& read_models) {
   std::vector<ModelMark> marks;
-  for (const std::string& name : read_models.TableNames()) {
-    if (name == kVersionsTable) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, read_models.OpenTable(name));
-    const std::unique_ptr<store::KeyValueCursor> rows =
-        read_models.Scan(table, kCheckpointKey, store::PrefixEnd(kCheckpointKey));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> names, StoredModelNames(read_models));
+  for (const std::string& name : names) {
+    DAYBOOK_ASSIGN_OR_RETURN(const ReadModel model, ReadModel::Open(read_models, name));
+    const std::unique_ptr<store::KeyValueCursor> rows = model.ScanPrefix(kCheckpointKey);
     while (rows->Next().value_or(false)) {
       const absl::StatusOr<Checkpoint> checkpoint = DecodeCheckpoint(rows->value());
       if (!checkpoint.ok() || checkpoint->position == Position()) continue;
@@ -58,6 +58,10 @@ bool HasStatesAsRows(store::KeyValue& read_models, const std::string& name) {
 
 std::string RebuildRequestFile(const std::string& data_dir, const std::string& name) {
   return data_dir + "/" + store::internal::kReadModelsFolder + "/REBUILD-" + name;
+}
+
+std::string RemovedModelFile(const std::string& data_dir, const std::string& name) {
+  return data_dir + "/" + store::internal::kReadModelsFolder + "/REMOVED-" + name;
 }
 
 }  // namespace daybook::projection::internal

@@ -28,6 +28,8 @@ bool HasStatesAsRows(store::KeyValue& read_models, const std::string& name);
 
 // Returns the path of the empty file that makes the next start rebuild a read model.
 std::string RebuildRequestFile(const std::string& data_dir, const std::string& name);
+// Returns the path of the empty file that tells the next start that a tool has removed the model's rows.
+std::string RemovedModelFile(const std::string& data_dir, const std::string& name);
 
 }  // namespace daybook::projection::internal
 

@@ -233,6 +233,11 @@ void ProgressBoard::EndPauses(std::size_t index) {
   pauses_[index].interrupted.Signal();
 }
 
+void ProgressBoard::AllowPauses(std::size_t index) {
+  absl::MutexLock lock(&mu_);
+  pauses_[index].have_ended = false;
+}
+
 LogPlaces ProgressBoard::IfLevel(absl::FunctionRef<std::size_t()> from, std::size_t to,
                                  absl::FunctionRef<void()> change) const {
   absl::MutexLock lock(&mu_);

@@ -91,8 +91,9 @@ class ProgressBoard {
   void Pause(std::size_t index, absl::Duration duration);
   // Like Pause, for all rows of the projection `index`. Returns whether somebody waits.
   bool PauseUnlessAwaited(std::size_t index, absl::Duration duration);
-  // Ends the current and all later pauses of the row `index`.
+  // Ends the current and all later pauses of the row `index`, until AllowPauses.
   void EndPauses(std::size_t index);
+  void AllowPauses(std::size_t index);
   std::vector<Row> Rows() const;
   // Those of `names` that do not show the commands at `places`.
   std::vector<std::string> Pending(const std::vector<std::string>& names, const LogPlaces& places) const;

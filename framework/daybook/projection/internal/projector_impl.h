@@ -18,6 +18,7 @@
 #include "daybook/projection/event_source.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/internal/progress_board.h"
+#include "daybook/projection/internal/rebuilds.h"
 #include "daybook/projection/internal/typed_body.h"
 #include "daybook/projection/internal/versions.h"
 #include "daybook/projection/internal/worker.h"
@@ -83,6 +84,9 @@ struct ProjectionRunner::Impl {
   void SwitchTo(std::string_view version, absl::Duration timeout, ReachedHandler done);
   // Returns false, and does nothing, if the version is served.
   bool MarkRemoved(std::string_view name);
+  void StartWorker(std::size_t number) ABSL_LOCKS_EXCLUDED(stop_mu);
+  // Waits for its present batch.
+  void StopWorker(std::size_t number) ABSL_LOCKS_EXCLUDED(stop_mu);
   void StartExternals() ABSL_EXCLUSIVE_LOCKS_REQUIRED(stop_mu);
 
   // Constant after Start.
@@ -93,6 +97,7 @@ struct ProjectionRunner::Impl {
   std::vector<internal::KnowsType> recognised;
   std::vector<std::unique_ptr<internal::Worker>> workers;
   std::deque<ExternalEntry> externals;  // on the board, they follow the workers
+  internal::Worker::Settings settings;
   bool started = false;
   absl::Duration started_at;  // monotonic
 
@@ -103,6 +108,7 @@ struct ProjectionRunner::Impl {
   internal::ProgressBoard board;
   absl::Mutex stop_mu;
   std::vector<std::jthread> threads ABSL_GUARDED_BY(stop_mu);  // as the workers' rows, then the externals
+  internal::Rebuilds rebuilds{*this};
 };
 
 }  // namespace daybook::projection

@@ -33,6 +33,12 @@ class StagedWriter : public ViewWriter {
   StagedWriter(const store::KeyValue& models, store::TableId table)
       : models_(models), table_(table), rows_(models, table) {}
 
+  // Continues with another table. Nothing may be staged or kept, and Load must follow.
+  void UseTable(store::TableId table) {
+    table_ = table;
+    rows_.UseTable(table);
+  }
+
   // Before the first batch. As LargeValues::Load.
   absl::Status Load(std::uint64_t large_values) { return rows_.Load(large_values); }
 
@@ -93,7 +99,7 @@ class StagedWriter : public ViewWriter {
   absl::Status MoveTo(store::WriteBatch& batch, StringMap<Row>& changes);
 
   const store::KeyValue& models_;
-  const store::TableId table_;
+  store::TableId table_;
   LargeValues rows_;
   bool is_moved_ = false;  // into a batch that is not committed yet
   StringMap<Row> staged_;

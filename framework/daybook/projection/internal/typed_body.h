@@ -52,6 +52,7 @@ class Reader {
   bool Knows(std::string_view type) const { return codec_.Knows(type); }
 
   const codec::Upcasters& upcasters() const { return codec_.upcasters(); }
+  const codec::EventCodec<typename A::Event>& event_codec() const { return codec_; }
 
   // Calls `visit` with each event that the stored one is read as, and with its number.
   template <class Visit>
@@ -107,6 +108,17 @@ class ProjectionBody {
   // Whether its rows take the place of the folded states.
   virtual bool has_states_in_rows() const { return false; }
 
+  // Whether it gets states only because its On accepts anything.
+  virtual bool has_only_catch_all() const { return false; }
+
+  // Returns a body of the same projection that has applied nothing. From any thread.
+  virtual std::unique_ptr<ProjectionBody> NewLikeThis() const = 0;
+
+  // Removes what the projection does not keep of a state. From any thread. User code may throw out of it.
+  virtual void Trim(google::protobuf::Message& /*state*/) const {}
+  // Returns null unless it has its states in its rows. From any thread.
+  virtual FoldTable::RowToState row_to_state() const { return nullptr; }
+
   // How much state to keep parsed between batches.
   virtual void LimitMemory(std::size_t bytes_max) = 0;
 
@@ -150,6 +162,13 @@ class RecordedBody final : public ProjectionBody {
       std::apply([&](const auto&... arm) { (status.Update(P::CheckUpcasters(arm.reader.upcasters())), ...); }, arms_);
     }
     return status;
+  }
+  std::unique_ptr<ProjectionBody> NewLikeThis() const override {
+    return std::apply(
+        [](const auto&... arm) {
+          return std::unique_ptr<ProjectionBody>(new RecordedBody(arm.reader.event_codec()...));
+        },
+        arms_);
   }
   void LimitMemory(std::size_t) override {}
   void SetPartitions(std::uint32_t partitions) override { partitions_ = partitions; }
@@ -244,6 +263,16 @@ class FoldingBody final : public ProjectionBody {
     return std::apply([&](const auto&... arm) { return (arm.reader.Knows(type) || ...); }, arms_);
   }
   bool has_states_in_rows() const override { return kRowsAreStates; }
+  bool has_only_catch_all() const override { return !(NamesState<P, As> || ...); }
+  std::unique_ptr<ProjectionBody> NewLikeThis() const override {
+    return std::apply(
+        [](const auto&... arm) {
+          return std::unique_ptr<ProjectionBody>(new FoldingBody(arm.reader.event_codec()...));
+        },
+        arms_);
+  }
+  void Trim(google::protobuf::Message& state) const override { (TrimIfIs<typename As::State>(state), ...); }
+  FoldTable::RowToState row_to_state() const override { return table_.row_to_state(); }
   void LimitMemory(std::size_t bytes_max) override { table_.LimitMemory(bytes_max); }
 
   absl::Status Apply(const store::EventView& event, PartitionId partition, StagedWriter& out) override {
@@ -256,6 +285,7 @@ class FoldingBody final : public ProjectionBody {
     return result;
   }
   absl::Status Skip(const store::EventView& event, StagedWriter& out) override {
+    out.PutOwn(std::string(kDroppedPrefix).append(event.stream), "");
     absl::Status result = absl::NotFoundError("no aggregate of this projection knows the type");
     std::apply(
         [&](auto&... arm) {
@@ -281,6 +311,13 @@ class FoldingBody final : public ProjectionBody {
     Reader<A> reader;
     typename A::State empty;
   };
+
+  template <class State>
+  static void TrimIfIs([[maybe_unused]] google::protobuf::Message& message) {
+    if constexpr (requires(State & state) { P::Trim(state); }) {
+      if (auto* const state = dynamic_cast<State*>(&message)) P::Trim(*state);
+    }
+  }
 
   // A kept state that does not fit is the table's fault, not the event's.
   absl::StatusOr<FoldTable::Entry*> Advance(const store::EventView& event, const google::protobuf::Message& empty,
@@ -337,6 +374,8 @@ struct HandlesEvents<P, std::variant<Es...>> : std::bool_constant<(daybook::inte
 template <class P, class... As>
 std::unique_ptr<ProjectionBody> MakeBody(codec::EventCodec<typename As::Event>... codecs) {
   if constexpr (FoldingProjectionOf<P, As...>) {
+    static_assert(!(NamesOnlyEvents<P, As> || ...),
+                  "a projection takes either Folded<State> or Recorded<E>: this one would never get its events");
     return std::make_unique<FoldingBody<P, As...>>(std::move(codecs)...);
   } else if constexpr ((MeansToFold<P, As> || ...) && !(HandlesEvents<P, typename As::Event>::value && ...)) {
     static_assert(sizeof(P) == 0,

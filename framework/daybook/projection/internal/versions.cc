@@ -22,10 +22,11 @@ absl::Status Versions::Declare(std::unique_ptr<Version> newer, std::unique_ptr<V
   Family* family = Find(older->name);
   if (family == nullptr) {
     family = families_.emplace_back(std::make_unique<Family>()).get();
+    family->tables->versions.push_back(older->table);
     family->versions.push_back(std::move(older));
   }
   family->versions.insert(family->versions.begin(), std::move(newer));
-  family->table->store(family->versions.front()->table.value());
+  family->tables->versions.insert(family->tables->versions.begin(), family->versions.front()->table);
   return absl::OkStatus();
 }
 
@@ -49,7 +50,8 @@ absl::Status Versions::LoadFamily(store::TableId table, bool builds_old, Family&
     DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> mark, models_.Get(table, version.name));
     if (mark == kServed) served = place;
     version.is_removed = mark == kRemoved;
-    DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> row, models_.Get(version.table, kCheckpointKey));
+    DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> row,
+                             models_.Get(version.table->Get()->id, kCheckpointKey));
     if (row) {
       oldest_with_data = place;
     } else {
@@ -61,7 +63,6 @@ absl::Status Versions::LoadFamily(store::TableId table, bool builds_old, Family&
     if (place > family.served && !builds_old) family.versions[place]->is_removed = true;
   }
   family.versions[family.served]->is_removed = false;
-  family.table->store(family.Served().table.value(), std::memory_order_release);
   return absl::OkStatus();
 }
 

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/projection/internal/model_tables.h"
 #include "daybook/store/key_value.h"
 
 namespace daybook::projection::internal {
@@ -25,17 +26,16 @@ class Versions {
  public:
   struct Version {
     std::string name;
-    store::TableId table;
+    std::shared_ptr<TableSlot> table;
     std::size_t index = 0;     // of the projection
     bool is_external = false;  // it has no table, and its own database stores which version is served
     std::atomic<bool> is_removed = false;
   };
   // The versions of one read model.
   struct Family {
-    std::vector<std::unique_ptr<Version>> versions;  // newest first
-    std::atomic<std::size_t> served = 0;             // its place in `versions`
-    // Of the served version: what readers follow.
-    std::shared_ptr<std::atomic<std::uint32_t>> table = std::make_shared<std::atomic<std::uint32_t>>(0);
+    std::vector<std::unique_ptr<Version>> versions;                                 // newest first
+    const std::shared_ptr<ServedTables> tables = std::make_shared<ServedTables>();  // in the same order
+    std::atomic<std::size_t>& served = tables->served;                              // its place in `versions`
 
     const Version& Served() const { return *versions[served.load(std::memory_order_acquire)]; }
   };

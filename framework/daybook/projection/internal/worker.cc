@@ -70,8 +70,15 @@ absl::StatusOr<StreamId> StreamOf(const store::EventView& event) {
 }
 
 Worker::Worker(std::size_t index, std::unique_ptr<ProjectionBody> body, const std::vector<EventSource*>& sources,
-               PartitionId first, store::KeyValue& models, store::TableId table, ProgressBoard& board)
-    : index_(index), body_(std::move(body)), models_(models), table_(table), board_(board), writer_(models, table) {
+               PartitionId first, store::KeyValue& models, std::shared_ptr<const ModelTable> table,
+               ProgressBoard& board)
+    : index_(index),
+      body_(std::move(body)),
+      models_(models),
+      table_(table->id),
+      board_(board),
+      writer_(models, table_) {
+  tables_->versions.push_back(std::make_shared<TableSlot>(std::move(table)));
   for (EventSource* const source : sources) {
     PartitionLog& log = *logs_.emplace_back(std::make_unique<PartitionLog>());
     log.number = logs_.size() - 1;
@@ -81,6 +88,20 @@ Worker::Worker(std::size_t index, std::unique_ptr<ProjectionBody> body, const st
     log.stored_log = dynamic_cast<const LogSource*>(source);
     if (log.stored_log != nullptr) log.movable = log.stored_log->movable();
   }
+}
+
+std::unique_ptr<Worker> Worker::NewSpare(std::shared_ptr<const ModelTable> table, ProgressBoard& board,
+                                         std::size_t fold_cache_bytes_max) const {
+  std::unique_ptr<ProjectionBody> body = body_->NewLikeThis();
+  body->LimitMemory(fold_cache_bytes_max);
+  body->SetPartitions(static_cast<std::uint32_t>(logs_.size()));
+  std::vector<EventSource*> sources;
+  for (const auto& log : logs_) sources.push_back(log->source);
+  auto spare =
+      std::make_unique<Worker>(0, std::move(body), sources, logs_.front()->partition, models_, std::move(table), board);
+  spare->SetIndex(row_index_.index());
+  spare->is_spare_ = true;
+  return spare;
 }
 
 void Worker::Run(std::size_t number, const Settings& settings) {
@@ -100,6 +121,7 @@ void Worker::Run(std::size_t number, const Settings& settings) {
     for (const auto& each : logs_) {
       if (each->shared_events != nullptr) each->shared_events->SetStopped();
     }
+    log.goal.reset();
     board_.Failed(index_ + log.number, status);
   } while (ReasonOf(status) == "PARKED_EVENTS_FULL" && AwaitRoom());
   RefuseRequests(status);
@@ -114,6 +136,25 @@ void Worker::Cancel() {
     }
   }
   for (const auto& log : logs_) board_.EndPauses(index_ + log->number);
+}
+
+void Worker::Resume() {
+  for (const auto& log : logs_) board_.AllowPauses(index_ + log->number);
+  absl::MutexLock lock(&mu_);
+  cancelled_ = false;
+}
+
+void Worker::UseTable(std::shared_ptr<const ModelTable> table) {
+  {
+    const absl::MutexLock turn(&turn_);
+    Discard();
+    table_ = table->id;
+    writer_.UseTable(table_);
+    row_index_.UseTable(table_);
+    for (const auto& log : logs_) log->checkpoint = {};
+  }
+  slot()->Set(std::move(table));
+  if (const auto loaded = Load(*logs_.front()); !loaded.ok()) board_.Failed(index_, loaded.status());
 }
 
 bool Worker::is_cancelled() const {
@@ -180,7 +221,8 @@ absl::Status Worker::Open(PartitionLog& log, const Settings& settings) {
     follower_->OnShown({log.partition, checkpoint->position});
     follower_->OnStored({log.partition, checkpoint->position});
   }
-  board_.Started(index_ + log.number, checkpoint->position, checkpoint->events, log.start_end);
+  if (!log.goal) log.goal = log.start_end;
+  board_.Started(index_ + log.number, checkpoint->position, checkpoint->events, *log.goal);
   return absl::OkStatus();
 }
 
@@ -278,7 +320,7 @@ absl::StatusOr<bool> Worker::Take(PartitionLog& log, std::span<const store::Even
 
 absl::Duration Worker::WriteIntervalOf(const PartitionLog& log) const {
   // Other sources give events in the portions in which they arrive, so a pause would only make it fall behind.
-  if (!log.is_store) return absl::ZeroDuration();
+  if (!log.is_store || is_spare_) return absl::ZeroDuration();
   if (const std::optional<absl::Duration> own = body_->write_interval()) return *own;
   const bool is_eager = follower_ != nullptr || board_.TimeSinceAwaited(index_) < kEagerAfterWait;
   if (is_eager) return absl::ZeroDuration();

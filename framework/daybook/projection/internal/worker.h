@@ -23,6 +23,7 @@
 #include "daybook/projection/internal/checkpoint.h"
 #include "daybook/projection/internal/index_writer.h"
 #include "daybook/projection/internal/log_source.h"
+#include "daybook/projection/internal/model_tables.h"
 #include "daybook/projection/internal/parked_events.h"
 #include "daybook/projection/internal/partial_rows.h"
 #include "daybook/projection/internal/progress_board.h"
@@ -56,11 +57,19 @@ class Worker {
   // The log of partition `first` comes from sources[0], that of the next one from sources[1]. Their rows on the board
   // begin with `index`.
   Worker(std::size_t index, std::unique_ptr<ProjectionBody> body, const std::vector<EventSource*>& sources,
-         PartitionId first, store::KeyValue& models, store::TableId table, ProgressBoard& board);
+         PartitionId first, store::KeyValue& models, std::shared_ptr<const ModelTable> table, ProgressBoard& board);
 
   const ProjectionBody& body() const { return *body_; }
   std::string_view name() const { return body_->name(); }
-  store::TableId table() const { return table_; }
+  std::size_t logs() const { return logs_.size(); }
+  bool has_follower() const { return follower_ != nullptr; }
+  // Its table, as readers follow it.
+  const std::shared_ptr<ServedTables>& tables() const { return tables_; }
+  const std::shared_ptr<TableSlot>& slot() const { return tables_->versions.front(); }
+
+  // Returns a worker of the same projection, logs and index, for a rebuild. It has the first rows of `board`.
+  std::unique_ptr<Worker> NewSpare(std::shared_ptr<const ModelTable> table, ProgressBoard& board,
+                                   std::size_t fold_cache_bytes_max) const;
 
   // Before Run. What was applied is then stored a little later, once there is more of it or nothing comes. A failing
   // event stops the projection: it is not parked.
@@ -73,6 +82,10 @@ class Worker {
   void Run(std::size_t log, const Settings& settings);
 
   void Cancel();
+  // Call both only while no Run is active, and without a follower. Resume undoes Cancel. UseTable moves the worker and
+  // its readers to another table.
+  void Resume();
+  void UseTable(std::shared_ptr<const ModelTable> table);
 
   // What it could not apply. From any thread.
   const ParkedEvents& parked() const { return parked_; }
@@ -100,6 +113,7 @@ class Worker {
     std::optional<Checkpoint> staged;  // as it will be once what the writer has is stored
     // Its thread only.
     Position start_end;              // the log's end when the feed was opened
+    std::optional<Position> goal;    // it counts as caught up from here; Resume keeps it
     EventFeed* open_feed = nullptr;  // `feed`, once it is open
     bool is_partial = false;         // the checkpoint has local_until
     bool has_local_rows = true;
@@ -195,7 +209,9 @@ class Worker {
   const std::size_t index_;
   const std::unique_ptr<ProjectionBody> body_;
   store::KeyValue& models_;
-  const store::TableId table_;
+  store::TableId table_;
+  const std::shared_ptr<ServedTables> tables_ = std::make_shared<ServedTables>();
+  bool is_spare_ = false;
   ProgressBoard& board_;
 
   std::vector<std::unique_ptr<PartitionLog>> logs_;  // fixed

@@ -9,6 +9,7 @@
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/projection/internal/rebuilds.h"
 #include "daybook/projection/internal/worker.h"
 
 namespace daybook::projection::internal {
@@ -46,6 +47,7 @@ void Worker::SetFollower(std::shared_ptr<RowFollower> follower) {
 store::FeedFilter Worker::FilterOf(const PartitionLog& log, const Settings& settings) {
   store::FeedFilter filter;
   filter.model = name();
+  if (is_spare_) filter.model += kRebuildFeedSuffix;
   filter.skips = [this, settings](std::string_view type) {
     const absl::MutexLock turn(&turn_);
     return Judge(type, settings) == Verdict::kSkip;  // an unknown type must arrive, and stop the projection

@@ -17,6 +17,7 @@
 #include "daybook/core/projection.h"
 #include "daybook/projection/folding.h"
 #include "daybook/projection/internal/keys.h"
+#include "daybook/projection/internal/rebuilds.h"
 #include "daybook/projection/parked.h"
 #include "daybook/projection/projector.h"
 #include "daybook/projection/read_model.h"
@@ -91,6 +92,24 @@ class StatesTest : public ::testing::Test {
   AccountLog log_;
   const std::unique_ptr<store::KeyValue> models_ = store::NewMemoryKeyValue();
 };
+
+TEST_F(StatesTest, ARowIsComparedWithARefoldWithoutItsIdAndVersion) {
+  ProjectionRunner runner(log_.store(), *models_, {});
+  ASSERT_TRUE((runner.Add<Wallets, Wallet>()).ok());
+  runner.Start();
+  RunTo(runner, log_.Append("a", {Deposited(2), Deposited(3)}));
+  for (const int amount : {5, 6}) {
+    const auto refold = [&](Revision revision) -> std::unique_ptr<google::protobuf::Message> {
+      EXPECT_EQ(revision, Revision(2));
+      auto state = std::make_unique<pb::Balance>();
+      state->set_amount(amount);
+      return state;
+    };
+    const internal::Rebuilds& rebuilds = internal::Rebuilds::Of(runner);
+    EXPECT_EQ(rebuilds.HasOtherState(Wallets::kName, StreamId("account", "a"), pb::Balance(), refold).value(),
+              amount != 5);
+  }
+}
 
 TEST_F(StatesTest, AnOldStateRowIsReadAndDeletedByTheNextWrite) {
   log_.Append("a", {Deposited(5)});

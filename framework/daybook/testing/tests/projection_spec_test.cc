@@ -49,6 +49,28 @@ struct Stays {
 };
 // [scan]
 
+struct IgnoresAll {
+  [[maybe_unused]] static constexpr std::string_view kName = "rooms.v1";
+  static void On(const auto& /*other*/, ViewWriter& /*out*/) {}
+};
+struct OneEvent : IgnoresAll {
+  using IgnoresAll::On;
+  static void On(const Recorded<v1::Arrived>& arrived, ViewWriter& out) { out.Put(arrived.event.room(), ""); }
+};
+template <template <class> class Input>
+struct AnyInput : IgnoresAll {
+  using IgnoresAll::On;
+  template <class T>
+  static void On(const Input<T>& /*input*/, ViewWriter& /*out*/) {}
+};
+static_assert(!projection::FoldingProjectionOf<AnyInput<Recorded>, Guest>);
+static_assert(projection::FoldingProjectionOf<AnyInput<projection::Folded>, Guest>);
+static_assert(projection::FoldingProjectionOf<IgnoresAll, Guest>);
+
+TEST(CatchAllTest, TheOtherOverloadsGetTheirEvents) {
+  ProjectionSpec<OneEvent, Guest>().When("7", Arrived("Ann", "101"), v1::Forgotten()).ThenKeys({"101"});
+}
+
 // [spec]
 using StaysSpec = daybook::testing::ProjectionSpec<Stays, Guest>;
 

@@ -7,6 +7,7 @@
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/seeded_bug.h"
 #include "daybook/tool/backup_command.h"
+#include "daybook/tool/models_command.h"
 #include "daybook/topics/tests/partial_cluster.h"
 
 namespace daybook::topics {
@@ -296,6 +297,15 @@ TEST_F(RestoredModelTest, AModelFromABackupIsRebuiltIfItHasMissedASweep) {
 // Its feed may move to a swept replica at any event, so the original values must not reach it in the first place.
 TEST_F(RestoredModelTest, ANewModelGetsNoErasedValuesFromUnsweptReplicas) {
   EXPECT_THAT(TracesInANewModel(), IsEmpty()) << testing::DataFault("a new model has stored an erased value");
+}
+
+TEST_F(RestoredModelTest, AnOnlineRebuildGetsNoErasedValuesFromUnsweptReplicas) {
+  ForgetAll();
+  AwaitModels("c");
+  EXPECT_THAT(Tool(tool::ModelsCommand(), {AddressOf("c"), "rebuild", "newcomers.v1"}), EndsWith("rebuilt\nOK"));
+  AwaitModels("c");
+  SweepAll("a");
+  EXPECT_THAT(Traces("c"), IsEmpty()) << testing::DataFault("a rebuilt model has stored an erased value");
 }
 
 TEST_F(RestoredModelTest, GoesRedIfANewModelGetsTheStoredEvents) {

@@ -20,6 +20,7 @@
 #include "daybook/bus/event_record.h"
 #include "daybook/process/saga.h"
 #include "daybook/store/internal/history_file.h"
+#include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
@@ -586,6 +587,24 @@ TEST_F(QueryRoleTest, ExpiredEventsComeFromTheCommandSideAndLaterOnesFromTheTopi
   const auto query = start(options.address);
   EXPECT_TRUE(Shows(*query, missed));
   EXPECT_TRUE(Shows(*query, Create(*side, "d")));
+}
+
+TEST_F(QueryRoleTest, ARebuildIsRefusedUnlessExpiredEventsCanBeRefilled) {
+  SideOptions options = {.topics = bus_.get()};
+  const auto side = StartSide(options);
+  ASSERT_TRUE(side->BecomesReady());
+  const Reply created = Create(*side, "a");
+  ASSERT_TRUE(Shows(Node(QueryApp("", EventsFrom::kTopics), Path("query")), created));
+  ExpireEvents(1);
+  auto models = store::OpenRocksKeyValue({.path = Path("query/read-models")}).value();
+  store::WriteBatch batch;
+  batch.Put(*models->OpenTable("parcels.v1"), std::string_view("\0F", 2), "another fold");
+  ASSERT_EQ(models->Write(batch, store::Durability::kSynced), absl::OkStatus());
+  models.reset();
+  EXPECT_THAT(Refusal(QueryApp("", EventsFrom::kTopics)), HasSubstr("cannot read the first ones"));
+  Node query(QueryApp(options.address, EventsFrom::kTopics), Path("query"));
+  EXPECT_TRUE(Shows(query, Create(*side, "b")));
+  EXPECT_THAT(std::string(ReadBack(query, created).Header("ETag")), HasSubstr(".v"));
 }
 
 TEST_F(QueryRoleTest, ARefillContinuesAfterThePlaceholderOfAProcessEvent) {

@@ -9,6 +9,7 @@
 #include "daybook/app/internal/api/path_template.h"
 #include "daybook/app/internal/api/stored_rows.h"
 #include "daybook/app/internal/engine/engine_core.h"
+#include "daybook/base/hash.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -34,6 +35,7 @@ std::optional<Revision> RevisionOf(const Message& row) {
 struct StoredRow {
   std::optional<std::string> bytes;
   std::string model;  // the version that it was read from
+  bool is_rebuilt = false;
 };
 
 absl::StatusOr<StoredRow> ReadStored(Engine& engine, const ViewPart& view, std::string_view key) {
@@ -43,6 +45,7 @@ absl::StatusOr<StoredRow> ReadStored(Engine& engine, const ViewPart& view, std::
     StoredRow row;
     row.model = engine.models().ServedVersion(view.model);
     DAYBOOK_ASSIGN_OR_RETURN(row.bytes, model.Get(key));
+    row.is_rebuilt = model.Generation() != 0;
     if (engine.models().ServedVersion(view.model) == row.model) return row;  // not switched meanwhile
   }
 }
@@ -51,6 +54,13 @@ absl::StatusOr<StoredRow> ReadExternal(ExternalSnapshot external, const ViewPart
   DAYBOOK_ASSIGN_OR_RETURN(auto rows, external->From(key, 1));
   if (rows.empty() || rows.front().key != key) return StoredRow();
   return StoredRow{std::move(rows.front().value), view.model};
+}
+
+// A rebuild or another fold can change a row without its revision, so the ETag then has a hash of the row. That takes
+// the place of the model's version, which If-Match ignores in every release.
+std::string VersionForTag(Engine& engine, const StoredRow& row) {
+  if (!row.is_rebuilt && !EngineCore::Of(engine).gates().HasVersionedFold(row.model)) return row.model;
+  return absl::StrCat(".v", Hash64(*row.bytes));
 }
 
 // A view does not name its aggregate. If its key is an aggregate's id, each stream with that id is a candidate.
@@ -89,7 +99,7 @@ absl::StatusOr<ShownRow> ReadAllowedRow(const Api& api, const ViewRoute& route, 
   if (!parked.ok() && ShowsOneAggregate(view)) return parked;
   if (row.message == nullptr) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
   if (const auto revision = RevisionOf(*row.message)) {
-    row.tag = TagOfRow(engine, view, key.text, *revision, stored.model);
+    row.tag = TagOfRow(engine, view, key.text, *revision, VersionForTag(engine, stored));
   }
   return row;
 }

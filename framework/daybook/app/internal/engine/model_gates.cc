@@ -1,5 +1,7 @@
 #include "daybook/app/internal/engine/model_gates.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/engine/model_check.h"
 #include "daybook/base/check.h"
@@ -8,6 +10,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/projection/internal/partial_progress.h"
+#include "daybook/projection/internal/rebuilds.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -46,7 +49,13 @@ void ModelGates::Open(const ServiceParts& parts, const projection::ProjectionRun
   for (const std::string& name : models.Names())
     gates_[name].is_open_in = std::vector<std::atomic<bool>>(models.partitions());
   for (const ModelPart& part : parts.models) {
-    if (const auto gate = gates_.find(part.name); gate != gates_.end()) gate->second.categories = part.categories;
+    const auto gate = gates_.find(part.name);
+    if (gate == gates_.end()) continue;
+    gate->second.categories = part.categories;
+    if (part.folded.empty() && !part.is_external) continue;  // the views of an external model show states
+    gate->second.has_versioned_fold = std::ranges::any_of(parts.aggregates, [&](const AggregatePart& aggregate) {
+      return aggregate.fold_version != 0 && std::ranges::count(part.categories, aggregate.category) > 0;
+    });
   }
 }
 
@@ -63,22 +72,22 @@ absl::Status ModelGates::CheckPartitions() const {
   return absl::OkStatus();
 }
 
-absl::Status ModelGates::CheckPartitionsOf(std::string_view model) const {
-  absl::Status all = CheckPartitions();
-  if (all.ok() || models_->External(model) == nullptr) return all;
+absl::Status ModelGates::CheckNotWrong(std::string_view model) const {
+  const auto& rebuilds = projection::internal::Rebuilds::Of(*models_);
+  if (!rebuilds.has_had_wrong_rows()) return absl::OkStatus();
   const std::string served = models_->ServedVersion(model);
-  for (const projection::ProjectionStatus& status : models_->Status()) {
-    if (status.name != served) continue;
-    if (!status.caught_up && projection::internal::HasAllReachable(status)) return status.waiting;
-    for (const projection::PartitionProgress& one : status.partitions) {
-      if (one.position < one.log_end) DAYBOOK_RETURN_IF_ERROR(backend_.CheckReachable(one.partition));
-    }
-  }
-  return absl::OkStatus();
+  if (!rebuilds.HasWrongRows(served)) return absl::OkStatus();
+  const auto rebuild = rebuilds.StatusOf(served);
+  return rebuild && !rebuild->error.ok() ? Stopped(served) : CatchingUp(served);
+}
+
+absl::Status ModelGates::CheckAvailable(std::string_view model) const {
+  DAYBOOK_RETURN_IF_ERROR(CheckPartitions());
+  return CheckNotWrong(model);
 }
 
 absl::Status ModelGates::CheckWhole(std::string_view model) {
-  DAYBOOK_RETURN_IF_ERROR(CheckPartitionsOf(model));
+  DAYBOOK_RETURN_IF_ERROR(CheckAvailable(model));
   const std::string served = models_->ServedVersion(model);
   return CheckServedModel(*models_, served, GateOf(served).is_open);
 }
@@ -125,6 +134,7 @@ std::optional<PartitionId> ModelGates::PartitionOf(std::string_view model, std::
 
 absl::Status ModelGates::CheckIn(std::string_view model, PartitionId partition) {
   DAYBOOK_RETURN_IF_ERROR(backend_.CheckReachable(partition));
+  DAYBOOK_RETURN_IF_ERROR(CheckNotWrong(model));
   const std::string served = models_->ServedVersion(model);
   Gate& gate = GateOf(served);
   std::atomic<bool>& is_open = gate.is_open_in[partition.value()];
@@ -136,6 +146,11 @@ std::optional<StreamId> ModelGates::StreamOf(std::string_view model, std::string
   const auto gate = gates_.find(models_->ServedVersion(model));
   if (gate == gates_.end() || gate->second.categories.size() != 1) return std::nullopt;
   return StreamId(gate->second.categories.front(), key);
+}
+
+bool ModelGates::HasVersionedFold(std::string_view version) const {
+  const auto gate = gates_.find(version);
+  return gate != gates_.end() && gate->second.has_versioned_fold;
 }
 
 bool ModelGates::HasStates(std::string_view model) const {

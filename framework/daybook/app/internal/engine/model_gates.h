@@ -29,8 +29,8 @@ class ModelGates {
 
   // Returns the error of the first unreachable partition.
   absl::Status CheckPartitions() const;
-  // Like CheckPartitions. A model in another database needs only the partitions whose events it is known to lack.
-  absl::Status CheckPartitionsOf(std::string_view model) const;
+  // Like CheckPartitions, and also refuses a model whose rows are known to be wrong.
+  absl::Status CheckAvailable(std::string_view model) const;
   // Like Engine::CheckModel, except for withheld rows.
   absl::Status CheckWhole(std::string_view model);
 
@@ -46,15 +46,19 @@ class ModelGates {
   std::optional<StreamId> StreamOf(std::string_view model, std::string_view key) const;
   // Returns whether each row of an embedded model is known to be the state of StreamOf its key.
   bool HasStates(std::string_view model) const;
+  // Returns whether this version of a model holds the states of an aggregate that declares a kFoldVersion.
+  bool HasVersionedFold(std::string_view version) const;
 
  private:
   struct Gate {
     std::vector<std::string> categories;
+    bool has_versioned_fold = false;
     std::atomic<bool> is_open = false;          // it has caught up since the start
     std::vector<std::atomic<bool>> is_open_in;  // the same, by partition
   };
 
   Gate& GateOf(const std::string& served);
+  absl::Status CheckNotWrong(std::string_view model) const;
   absl::Status CheckIn(std::string_view model, PartitionId partition);
   void OpenReachable(const std::string& served, Gate& gate) const;
 

@@ -3,19 +3,16 @@
 #include <algorithm>
 #include <cstddef>
 #include <memory>
-#include <optional>
 #include <set>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/app/internal/startup/schema_changes.h"
-#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/internal/stored_schemas.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/codec/schema_compatibility.h"
-#include "daybook/projection/internal/keys.h"
 #include "google/protobuf/descriptor.pb.h"
 
 namespace daybook::app::internal {
@@ -89,31 +86,19 @@ absl::StatusOr<std::set<std::string>> FindMisreadRows(const v1::StoredSchemas& s
 
 }  // namespace
 
-absl::Status CheckAndRecordRowSchemas(const ServiceParts& parts, const std::string& model,
-                                      store::KeyValue& read_models) {
-  namespace keys = projection::internal;
+RowSchemas CompareRowSchemas(const ServiceParts& parts, const std::string& model, const std::string& recorded) {
   const v1::SchemaVersion program = RowSchemasOf(parts, model);
-  if (program.types().empty()) return absl::OkStatus();
-  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, read_models.OpenTable(model));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> recorded, read_models.Get(table, keys::kSchemasKey));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> checkpoint, read_models.Get(table, keys::kCheckpointKey));
+  if (program.types().empty()) return {recorded, ""};
   v1::StoredSchemas stored;
-  if (!recorded || !checkpoint || !stored.ParseFromString(*recorded)) stored.Clear();
+  if (!stored.ParseFromString(recorded)) stored.Clear();
   if (!stored.versions().empty() && stored.versions().rbegin()->SerializeAsString() == program.SerializeAsString()) {
-    return absl::OkStatus();
+    return {recorded, ""};
   }
   *stored.add_versions() = program;
+  if (stored.versions_size() == 1) return {stored.SerializeAsString(), ""};
   const absl::StatusOr<std::set<std::string>> changes = FindMisreadRows(stored);
-  if (!changes.ok() || !changes->empty()) {
-    const std::string why = changes.ok() ? absl::StrJoin(*changes, ". ") : std::string(changes.status().message());
-    return WithReason(absl::FailedPreconditionError(absl::StrCat(
-                          "this program would misread the stored rows of the read model ", model, ": ", why,
-                          ". If you intend this, first run: daybook models DATA_DIR rebuild ", model)),
-                      "SCHEMA_INCOMPATIBLE");
-  }
-  store::WriteBatch batch;
-  batch.Put(table, keys::kSchemasKey, stored.SerializeAsString());
-  return read_models.Write(batch, store::Durability::kUnsynced);  // batches survive in order, so no row precedes it
+  return {stored.SerializeAsString(),
+          changes.ok() ? absl::StrJoin(*changes, ". ") : std::string(changes.status().message())};
 }
 
 }  // namespace daybook::app::internal

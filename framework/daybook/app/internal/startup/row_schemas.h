@@ -3,17 +3,17 @@
 
 #include <string>
 
-#include "absl/status/status.h"
 #include "daybook/app/internal/service_parts.h"
-#include "daybook/store/key_value.h"
 
 namespace daybook::app::internal {
 
-// Compares the types of a read model's routed rows and folded states with those that wrote its table, and records them
-// in the table. Call it before the read model starts.
-// kFailedPrecondition (reason SCHEMA_INCOMPATIBLE): the program would misread the table, which is unchanged.
-absl::Status CheckAndRecordRowSchemas(const ServiceParts& parts, const std::string& model,
-                                      store::KeyValue& read_models);
+struct RowSchemas {
+  std::string record;   // what the table must record before this program writes it
+  std::string misread;  // the changes with which this program would misread it; "" = none
+};
+
+// Compares the types of a read model's routed rows and folded states with those that its table has recorded, if any.
+RowSchemas CompareRowSchemas(const ServiceParts& parts, const std::string& model, const std::string& recorded);
 
 }  // namespace daybook::app::internal
 

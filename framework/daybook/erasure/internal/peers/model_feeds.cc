@@ -12,10 +12,13 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/erasure/internal/filtered_log.h"
+#include "daybook/projection/internal/rebuilds.h"
 #include "daybook/store/movable_log.h"
 
 namespace daybook::erasure::internal {
 namespace {
+
+using projection::internal::kRebuildFeedSuffix;
 
 constexpr absl::Duration kErasureListPoll = absl::Milliseconds(20);
 
@@ -52,7 +55,11 @@ class ModelFeeds::Feed final : public store::Subscription {
   // Sets origin_ once the erasures up to there are known. Until then, it waits briefly.
   absl::Status Begin(absl::Duration timeout) {
     const std::uint32_t partition = from_.partition.value();
-    DAYBOOK_ASSIGN_OR_RETURN(const Position origin, feeds_.OriginOf(model_, partition));
+    if (!target_ && model_.ends_with(kRebuildFeedSuffix)) target_ = feeds_.EndOf(partition);
+    if (!target_) {
+      DAYBOOK_ASSIGN_OR_RETURN(target_, feeds_.OriginOf(model_, partition));
+    }
+    const Position origin = *target_;
     if (from_.position <= origin && !daybook::internal::SeededBug("new_model_gets_stored_events")) {
       if (feeds_.list_.known_until(partition) < origin) {
         const bool is_cancelled =
@@ -84,6 +91,7 @@ class ModelFeeds::Feed final : public store::Subscription {
   const LogPlace from_;
   const std::unique_ptr<store::Subscription> stored_;
   std::stop_source stop_;
+  std::optional<Position> target_;  // becomes origin_
   std::optional<Position> origin_;
   StringMap<Revision> cutoffs_;             // by stream: the first revision that keeps its values
   std::deque<EventReplacement> rewritten_;  // for the views of the last batch
@@ -103,7 +111,7 @@ absl::Status ModelFeeds::Open(const std::vector<std::string>& models,
   for (std::uint32_t i = 0; i < origins.size(); ++i) {
     list_.movable(i).WrapModelFeeds(
         [this, models, i](const std::string& model, Position from, std::unique_ptr<store::Subscription> stored) {
-          if (std::ranges::count(models, model) == 0) return stored;
+          if (std::ranges::count(models, model.substr(0, model.find(kRebuildFeedSuffix))) == 0) return stored;
           return std::unique_ptr<store::Subscription>(
               std::make_unique<Feed>(*this, model, LogPlace{PartitionId(i), from}, std::move(stored)));
         });
@@ -113,11 +121,15 @@ absl::Status ModelFeeds::Open(const std::vector<std::string>& models,
   return absl::OkStatus();
 }
 
+Position ModelFeeds::EndOf(std::uint32_t partition) const {
+  return std::max(list_.logs()[partition]->DurableWatermark(), list_.known_until(partition));
+}
+
 absl::StatusOr<Position> ModelFeeds::OriginOf(const std::string& model, std::uint32_t partition) {
   const absl::MutexLock lock(&mu_);
   Origins& origins = origins_[partition];
   if (const std::optional<Position> origin = origins.at(model)) return *origin;
-  const Position end = std::max(list_.logs()[partition]->DurableWatermark(), list_.known_until(partition));
+  const Position end = EndOf(partition);
   store::internal::NoteChanges changes;
   for (const auto& [name, origin] : origins) {
     if (!origin) changes[OriginKey(name)] = absl::StrCat(end.value());

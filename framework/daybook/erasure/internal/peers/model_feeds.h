@@ -28,6 +28,7 @@ namespace daybook::erasure::internal {
 //   1. A model's *origin* is the end of a partition when the model began to read it. It is stored before the model gets
 //      an event.
 //   2. The model never gets a value that an erasure up to its origin removes. Later erasures wait for the model.
+//   3. An online rebuild has an origin of its own. That is not stored, because an interrupted rebuild starts over.
 class ModelFeeds {
  public:
   // All arguments outlive it.
@@ -43,6 +44,8 @@ class ModelFeeds {
  private:
   class Feed;
   using Origins = std::map<std::string, std::optional<Position>>;  // by model; nullopt until a new one begins
+
+  Position EndOf(std::uint32_t partition) const;
 
   const Rules& rules_;
   ErasureList& list_;

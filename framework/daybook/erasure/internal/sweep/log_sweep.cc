@@ -21,6 +21,7 @@
 #include "daybook/erasure/internal/sweep/exposure_search.h"
 #include "daybook/erasure/internal/sweep/readers.h"
 #include "daybook/erasure/internal/sweep/rewrite.h"
+#include "daybook/projection/internal/rebuilds.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/store/movable_log.h"
 
@@ -258,6 +259,7 @@ absl::StatusOr<SweepEnd> SweepLog(const SweptLog& log, const SweepContext& conte
   context.set_activity("searching the log for erasing events");
   if (log.peers.is_active()) AwaitLogEnds(log.engine, context.stop);
   DAYBOOK_RETURN_IF_ERROR(log.list.Record());
+  const std::shared_ptr<void> no_new_rebuilds = projection::internal::Rebuilds::Of(log.engine.models()).Hold();
   DAYBOOK_ASSIGN_OR_RETURN(const SweepEnd end, LogSweep(log, context).Run());
   if (const std::size_t blocked = log.list.counts().blocked; blocked > 0) {
     Log(LogLevel::kError, "erasures are blocked; `daybook erasures` shows why",

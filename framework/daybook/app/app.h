@@ -151,7 +151,7 @@ class App {
   template <RunnableProcess P, Aggregate... As>
   App& ProcessIf(std::function<std::optional<process::From>()> from);
 
-  // Holds the commands of the most recently added saga to the client that owns its trigger's aggregate:
+  // Holds the commands of the most recently added saga or outbox to the client that owns its trigger's aggregate:
   //
   //   app.Process<Saga<Enrolling>, From::kNow, Student>().HeldToOwner();
   //

@@ -22,6 +22,7 @@
 #include "daybook/codec/envelope.h"
 #include "daybook/console/internal/source.h"
 #include "daybook/http/query.h"
+#include "daybook/process/internal/pending_work.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/v1/process.pb.h"
 
@@ -69,10 +70,11 @@ void AppendState(const internal::StateFold& fold, const internal::Message& state
   const auto* const process = dynamic_cast<const v1::ProcessState*>(&state);
   if (process == nullptr || fold.instance_state == nullptr) return;
   out.pop_back();  // reopens the object
-  absl::StrAppend(&out, ",\"decoded_state\":",
-                  boost::json::serialize(console::internal::DecodeInstance(
-                      &internal::DecodedMessage, fold.instance_state->GetTypeName(), process->state())),
-                  "}");
+  absl::StrAppend(
+      &out, ",\"decoded_state\":",
+      boost::json::serialize(console::internal::DecodeInstance(
+          &internal::DecodedMessage, fold.instance_state->GetTypeName(), process::internal::OwnStateOf(*process))),
+      "}");
 }
 
 // `events` are those of the stream, from the first one on.

@@ -102,8 +102,8 @@ struct Context {
   [[nodiscard]] std::optional<Reject> Try(std::string_view key, const typename A::Command& command,
                                           Acting acting = Acting::kAsCaller) const;
 
-  // Declares that this command may name an aggregate repeatedly, as a basket may list an item twice. Each later Read and
-  // Try sees the events of the earlier parts. Only the lead can declare it.
+  // Declares that this command may name an aggregate repeatedly, as a basket may list an item twice. Each later Read
+  // and Try sees the events of the earlier parts. Only the lead can declare it.
   void AllowRepeats() const;
 
   // Whether the service runs the process manager of this category. Settings can switch one off (App::ProcessIf), and a

@@ -35,7 +35,7 @@ struct ParkedCount {
 enum class Unpark {
   kRetry,  // applies them in order, up to the first that fails again
   kSkip,   // drops the events of the failing command, then continues like kRetry
-  kDrop,   // drops all of them, so the read model never reflects them
+  kDrop,   // drops all of them for good, except an erasure that only waits
 };
 
 // The result of retrying, skipping or dropping parked events.

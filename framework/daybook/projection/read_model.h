@@ -61,7 +61,8 @@ class ReadModel {
   // store::KeyValue::ChangeNumber of the store that holds the model, also in a snapshot.
   std::uint64_t ChangeNumber() const { return live_->ChangeNumber(); }
 
-  // Returns a number that changes whenever a runner's model is rebuilt; 0 if it never was. Add it to the keys of caches.
+  // Returns a number that changes whenever a runner's model is rebuilt; 0 if it never was. Add it to the keys of
+  // caches.
   std::uint64_t Generation() const;
 
   // The position up to which the log is folded into what this model shows; 0 = nothing yet. Of several partitions: in

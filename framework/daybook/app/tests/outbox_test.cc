@@ -7,6 +7,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <sstream>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -15,6 +16,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/app.h"
+#include "daybook/app/internal/upgrade/plan_upgrade.h"
+#include "daybook/app/json_calls.h"
 #include "daybook/app/tests/recipes.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/data_fault.h"
@@ -436,14 +439,14 @@ class WaitingWorkTest : public OutboxTest {
     AwaitHandovers("a", 2);
   }
   // Lets the stored record describe another program.
-  void EditRecord(const std::function<void(daybook::v1::StoredSchemas&)>& edit) {
+  void EditRecord(const std::function<void(daybook::v1::StoredSchemas&)>& edit, std::string_view key = kRecordKey) {
     daybook::store::KeyValue& tables = engine_->read_models();
     const daybook::store::TableId list = tables.OpenTable("todo.reminders").value();
     daybook::v1::StoredSchemas record;
-    ASSERT_TRUE(record.ParseFromString(tables.Get(list, kRecordKey)->value_or("missing")));
+    ASSERT_TRUE(record.ParseFromString(tables.Get(list, key)->value_or("missing")));
     edit(record);
     daybook::store::WriteBatch batch;
-    batch.Put(list, kRecordKey, record.SerializeAsString());
+    batch.Put(list, key, record.SerializeAsString());
     ASSERT_TRUE(tables.Write(batch, daybook::store::Durability::kSynced).ok());
   }
   // Starts the app with listeners, on the real clock.
@@ -455,6 +458,15 @@ class WaitingWorkTest : public OutboxTest {
     settings.accept_schema_changes = options_.accept_schema_changes;
     DAYBOOK_ASSIGN_OR_RETURN(running_, app.Start(settings));
     return absl::OkStatus();
+  }
+  std::string Plan(std::shared_ptr<daybook::app::Extension> calls) {
+    engine_.reset();
+    running_.reset();
+    daybook::app::Settings settings;
+    settings.plan_upgrade = directory_.path();
+    std::ostringstream out;
+    const absl::Status planned = PrintUpgradePlan(Billing().parts(), {calls}, settings, out);
+    return out.str() + planned.ToString();
   }
   daybook::http::testing::Client Admin() const { return daybook::http::testing::Client(running_->admin_port()); }
   bool Shows(const std::string& target, const std::string& text) const {
@@ -591,6 +603,28 @@ TEST_F(WaitingWorkTest, AMisspeltCallIsReportedAtOnceAndARenamedOneIsRefused) {
   EXPECT_THAT(Serve(Billing(), "post").ToString(), HasSubstr("--accept_schema_changes=mail"));
   options_.accept_schema_changes = {"mail"};
   EXPECT_EQ(Serve(Billing(), "post"), absl::OkStatus());
+}
+
+TEST_F(WaitingWorkTest, ThePlanNamesARenamedJsonCall) {
+  Open();
+  Issue("a");
+  ASSERT_EQ(Serve(Billing(), "post"), absl::OkStatus());
+  ASSERT_TRUE(Eventually([&] { return Shows("/readyz?verbose", "calls to 'mail', which has no handler"); }));
+  const auto calls = [](const std::string& name) {
+    return daybook::app::JsonCalls<v1::Mail, v1::Mail>(
+        name, [] { return daybook::app::Partner(); }, "/mail");
+  };
+  EXPECT_THAT(Plan(calls("mail")), HasSubstr("'post' still has its custom handler"));
+  Open();
+  EditRecord(
+      [](daybook::v1::StoredSchemas& record) {
+        auto& handler = *record.mutable_versions()->rbegin()->mutable_types(0);
+        handler.set_category("mail");
+        handler.set_type("recipes_test.v1.Mail");
+      },
+      {"\0Wh", 3});
+  EXPECT_THAT(Plan(calls("mail")), HasSubstr("would start"));
+  EXPECT_THAT(Plan(calls("post")), HasSubstr("refuse: this program has no handler for the stored call 'mail'"));
 }
 
 // [spec]

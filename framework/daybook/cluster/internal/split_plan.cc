@@ -18,6 +18,7 @@ namespace daybook::cluster::internal {
 namespace {
 
 using runtime::internal::OutboxCursors;
+using runtime::internal::OutboxProgress;
 
 constexpr char kMarkerSuffix[] = "/~split";
 constexpr std::string_view kProcessNotes = "daybook.processes";  // runtime/noted_processes.h
@@ -176,12 +177,15 @@ absl::StatusOr<std::optional<store::InputPosition>> SplitPlan::Inherit(const sto
                                                                        std::size_t child) const {
   if (input.source.starts_with(kProcessNotes)) return input;
   if (!input.source.starts_with(OutboxCursors::kSourcePrefix)) return std::nullopt;
-  DAYBOOK_ASSIGN_OR_RETURN(const OutboxCursors old, OutboxCursors::Parse(input.value));
+  DAYBOOK_ASSIGN_OR_RETURN(const OutboxProgress old, OutboxProgress::Parse(input.value));
   const auto translate = [&](Position cursor) {
     if (mixes_logs()) return Position(markers() + children_[child].events);
     return NewPosition(child, {PartitionId(static_cast<std::uint32_t>(child % logs_)), cursor});
   };
-  const OutboxCursors translated = {translate(old.calls), translate(old.timers)};
+  OutboxProgress translated = {{translate(old.cursors.calls), translate(old.cursors.timers)}};
+  for (const Position held : old.held) {
+    if (children_[child].shares[child % logs_].from.Has(held)) translated.held.insert(translate(held));
+  }
   return translated.ToInput(input.source.substr(OutboxCursors::kSourcePrefix.size()));
 }
 

@@ -18,6 +18,7 @@
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/runtime/executor.h"
+#include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/runtime/partition_set.h"
 #include "daybook/runtime/placement.h"
 #include "daybook/runtime/tests/harness.h"
@@ -287,6 +288,24 @@ TEST_P(JournalImportTest, AnotherDirectoryIsNotTakenForTheFirstOne) {
   }
   logs_.push_back(*store::RocksEventReader::Open(path));
   EXPECT_THAT(std::string(Import().status().message()), HasSubstr("differs from the data directory"));
+}
+
+TEST(JournalImportOfProcessesTest, AHeldAggregateOfAnOutboxStaysHeldInItsPartition) {
+  using runtime::internal::OutboxProgress;
+  const store::InputPosition input = OutboxProgress{{Position(2), Position(2)}, {Position(2)}}.ToInput("mails");
+  std::string envelope;
+  codec::EncodeEnvelope(EventMetadata(), envelope);
+  internal::SplitPlan plan(1, 2);
+  ASSERT_EQ(plan.AddLog({input}, Position(2)), absl::OkStatus());
+  ASSERT_EQ(plan.AddEvent({"account/a", Revision(1), Position(1), 0, 1, "t.Opened", envelope, ""}, 0),
+            absl::OkStatus());
+  ASSERT_EQ(plan.AddEvent({"account/b", Revision(1), Position(2), 0, 1, "t.Opened", envelope, ""}, 1),
+            absl::OkStatus());
+  const auto progress_of = [&](std::size_t child) {
+    return OutboxProgress::Parse(plan.Inherit(input, child)->value().value).value();
+  };
+  EXPECT_EQ(progress_of(0), (OutboxProgress{{Position(1), Position(1)}}));
+  EXPECT_EQ(progress_of(1), (OutboxProgress{{Position(1), Position(1)}, {Position(1)}}));
 }
 
 TEST(JournalImportOfProcessesTest, OpenOutboxWorkIsRefusedIfAnAtomicCommandIsSeparated) {

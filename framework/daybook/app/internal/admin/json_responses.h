@@ -17,6 +17,8 @@ namespace daybook::app::internal {
 
 // Returns null unless JsonCalls executes this engine's calls to `to`.
 std::shared_ptr<const JsonEndpoint> FindJsonEndpoint(const Engine& engine, const std::string& to);
+// Returns null unless JsonCalls has made the extension, which need not have started.
+const JsonEndpoint* JsonEndpointOf(const Extension& extension);
 
 // Adds a violation for each required field that the response lacks.
 void CheckRequiredFields(const JsonEndpoint& endpoint, const google::protobuf::Message& response,

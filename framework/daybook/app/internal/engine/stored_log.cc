@@ -126,7 +126,8 @@ absl::Status StoredLog::CheckProgram(const ServiceParts& parts, const EngineOpti
   DAYBOOK_ASSIGN_OR_RETURN(const Findings findings, check.PlanLogs());
   DAYBOOK_RETURN_IF_ERROR(Enforce(findings));
   if (kind() != Kind::kReplicated) DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));
-  return lists == nullptr ? absl::OkStatus() : RecordWaitingWork(parts, check.data_dir, check.logs, *lists, accepted);
+  if (lists != nullptr) RecordWaitingWork(parts, check.logs, *lists);
+  return absl::OkStatus();
 }
 
 absl::Status StoredLog::CheckSchemas(const ServiceParts& parts, const EngineOptions& options) const {

@@ -15,6 +15,7 @@
 #include "daybook/app/internal/upgrade/fold_sample.h"
 #include "daybook/app/internal/upgrade/upgrade_check.h"
 #include "daybook/app/internal/upgrade/upgrade_planner.h"
+#include "daybook/app/internal/upgrade/waiting_work.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/rebuilds.h"
@@ -141,6 +142,8 @@ absl::Status PrintUpgradePlan(const ServiceParts& parts, const std::vector<std::
   if (check.placement != nullptr && !placement.has_checked_all()) {
     return absl::DataLossError(absl::StrCat("a log of ", backup, " cannot be read. Check it with daybook verify"));
   }
+  DAYBOOK_RETURN_IF_ERROR(
+      AddFindings(PlanHandlers(parts, extensions, data.logs, *data.read_models, check.accepted), findings));
   DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanModels(parts, *data.read_models), findings));
   DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanFolds(parts, data), findings));
   for (const auto& extension : extensions) {

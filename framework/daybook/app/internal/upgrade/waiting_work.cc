@@ -10,14 +10,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
 #include "daybook/app/internal/admin/json_responses.h"
 #include "daybook/app/internal/upgrade/stored_work.h"
+#include "daybook/app/internal/upgrade/upgrade_check.h"
 #include "daybook/app/internal/upgrade/work_record.h"
 #include "daybook/base/log.h"
-#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/schema_compatibility.h"
@@ -350,16 +349,42 @@ absl::StatusOr<Findings> PlanWaitingWork(const ServiceParts& parts, const std::s
   return found.Judge(accepted);
 }
 
-absl::Status RecordWaitingWork(const ServiceParts& parts, const std::string& /*data_dir*/,
-                               const std::vector<store::EventStore*>& logs, store::KeyValue& read_models,
-                               const std::vector<std::string>& /*accepted*/) {
+void RecordWaitingWork(const ServiceParts& parts, const std::vector<store::EventStore*>& logs,
+                       store::KeyValue& read_models) {
   for (const ModelPart* const list : RunningTodoLists(parts)) {
     WarnIfWorkUnrecorded(list->name, RecordRunningList(AcceptedCommandsOf(parts, *list), read_models, list->name));
   }
   for (const auto& [list, category] : RemovedTodoLists(parts, read_models)) {
     WarnIfWorkUnrecorded(list, RecordRemovedList({logs, read_models, list, category}));
   }
-  return absl::OkStatus();
+}
+
+Findings PlanHandlers(const ServiceParts& parts, const std::vector<std::shared_ptr<Extension>>& extensions,
+                      const std::vector<store::EventStore*>& logs, store::KeyValue& read_models,
+                      const std::vector<std::string>& accepted) {
+  v1::SchemaVersion program;
+  for (const auto& extension : extensions) {
+    const JsonEndpoint* const endpoint = JsonEndpointOf(*extension);
+    if (endpoint == nullptr) continue;
+    v1::StoredType& type = *program.add_types();
+    type.set_category(endpoint->to);
+    type.set_type(endpoint->request->GetTypeName());
+  }
+  UndeliverableWork found;
+  for (const ModelPart* const list : RunningTodoLists(parts)) {
+    if (std::ranges::count(read_models.TableNames(), list->name) == 0) continue;
+    const absl::StatusOr<WorkRecord> record = WorkRecord::Read(read_models, list->name, kWorkHandlersKey);
+    found.NoteChecked(list->name, record.status());
+    if (!record.ok()) continue;
+    for (const v1::StoredType& handler : record->last().types()) {
+      if (!handler.type().empty() || ListsWorkType(program, handler.category(), "")) continue;
+      found.Warn(
+          absl::StrCat("only a start checks that the call '", handler.category(), "' still has its custom handler"));
+      *program.add_types() = handler;
+    }
+    found.NoteChecked(list->name, CheckHandlersOfList({logs, read_models, list->name, list->process}, program, found));
+  }
+  return found.Judge(accepted);
 }
 
 absl::Status CheckAndWatchHandlers(const ServiceParts& parts, const std::vector<std::string>& accepted, Engine& engine,
@@ -373,16 +398,7 @@ absl::Status CheckAndWatchHandlers(const ServiceParts& parts, const std::vector<
     found.NoteChecked(list->name,
                       CheckHandlersOfList({logs, engine.read_models(), list->name, list->process}, program, found));
   }
-  std::vector<std::string> refusals;
-  for (const Finding& finding : found.Judge(accepted)) {
-    if (finding.action == Finding::Action::kRefuse) {
-      refusals.push_back(finding.text);
-    } else {
-      Log(LogLevel::kWarning, "stored calls may wait for another program", {{"why", finding.text}});
-    }
-  }
-  if (!refusals.empty())
-    return WithReason(absl::FailedPreconditionError(absl::StrJoin(refusals, "; ")), "SCHEMA_INCOMPATIBLE");
+  DAYBOOK_RETURN_IF_ERROR(Enforce(found.Judge(accepted)));
   for (const ModelPart* const list : RunningTodoLists(parts)) {
     WarnIfWorkUnrecorded(list->name, WorkRecord::Add(program, engine.read_models(), list->name, kWorkHandlersKey));
     // A requested rebuild may have emptied the list since RecordWaitingWork.

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_APP_INTERNAL_UPGRADE_WAITING_WORK_H_
 #define DAYBOOK_APP_INTERNAL_UPGRADE_WAITING_WORK_H_
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "daybook/store/key_value.h"
 
 namespace daybook::app {
+class Extension;
 class Host;
 }  // namespace daybook::app
 
@@ -31,14 +33,18 @@ absl::StatusOr<Findings> PlanWaitingWork(const ServiceParts& parts, const std::s
                                          const std::vector<std::string>& accepted);
 
 // Records the program, once nothing has refused the start.
-absl::Status RecordWaitingWork(const ServiceParts& parts, const std::string& data_dir,
-                               const std::vector<store::EventStore*>& logs, store::KeyValue& read_models,
-                               const std::vector<std::string>& accepted);
+void RecordWaitingWork(const ServiceParts& parts, const std::vector<store::EventStore*>& logs,
+                       store::KeyValue& read_models);
 
 // Does both for the handlers of calls, which are known only when the extensions have started. It also adds readiness
 // notes for work that waits for another program. kFailedPrecondition: a waiting call has lost its handler.
 absl::Status CheckAndWatchHandlers(const ServiceParts& parts, const std::vector<std::string>& accepted, Engine& engine,
                                    Host& host);
+
+// Predicts that check without starting the extensions. Only JsonCalls declares its handler, so others get a warning.
+Findings PlanHandlers(const ServiceParts& parts, const std::vector<std::shared_ptr<Extension>>& extensions,
+                      const std::vector<store::EventStore*>& logs, store::KeyValue& read_models,
+                      const std::vector<std::string>& accepted);
 
 }  // namespace daybook::app::internal
 

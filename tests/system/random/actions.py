@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 from stack.base import Problem
 from tests.system.random import final
-from tests.system.random.backups import Backups
+from tests.system.random.backups import FORGOTTEN_VERSION, Backups
 from tests.system.random.deployment import tool_problem
 from tests.system.random.file_mistakes import FileMistakes
 from tests.system.random.kafka_mistakes import KafkaMistakes
@@ -50,7 +50,7 @@ class Operator:
             self.client.execute("post", VICTIM, effects={"note": "corrected"})
             self._unpark("tables.v1", "table", self.deployment.instances)
         if "projection_throws" in step.names():
-            model = f"books.v{self.deployment.fold}"
+            model = "books.v1" if "forgotten_fold" in self.report.tags else f"books.v{self.deployment.fold}"
             if step.target % 3 == 0:
                 self._drop_and_rebuild(model, self.deployment.node(step.target // 3))
             self._unpark(model, "book", self.deployment.nodes)
@@ -71,7 +71,12 @@ class Operator:
         final.check_sweep(self.client)
 
     def rebuild_models(self, target: int) -> None:
-        self._rebuild("wallets.v1", self.deployment.node(target))
+        node = self.deployment.node(target)
+        if target < 20 or node in self.deployment.queries:
+            self._rebuild("wallets.v1", node)
+        else:
+            self.report.require(6, "tool_fails",
+                                lambda: tool_problem("models", node.address("admin"), "rebuild", "wallets.v1"))
 
     def rebuild_tables(self, target: int) -> None:
         def drop() -> Problem | None:
@@ -85,7 +90,11 @@ class Operator:
         self.report.require(6, "tool_fails", drop)
 
     def restart(self, _: int) -> None:
-        self._roll_out(lambda _: None)
+        """Each process takes it for a new build, whose sample of folds must find no difference."""
+        self._roll_out(Node.forget_build)
+        for node in self.deployment.instances:
+            if FORGOTTEN_VERSION in node.log.read_text("utf-8", "replace"):
+                self.report.violate(9, "needless_rebuild", f"{node} says: {FORGOTTEN_VERSION}")
 
     def lose_directory(self, target: int) -> None:
         nodes = self.deployment.nodes if self.deployment.plan.has("replicated") else self.deployment.queries
@@ -195,9 +204,13 @@ class Operator:
         """Rule 9: a release works on the stored data, or refuses to start. The operator then rolls it back."""
         def install(features: str, node: Node) -> None:
             node.environment["RANDOM_FEATURES"] = features
+            node.forget_build()
+            if change == "forgotten_fold":  # the sample covers neither handwritten rows nor query services
+                for model in ["books.v1"] + ["wallets.v1"] * (node in deployment.queries):
+                    tool_problem("models", node.data_dir, "rebuild", model)
 
         deployment, old = self.deployment, " ".join(self.deployment.plan.features)
-        deployment.fold = 0 if change == "new_fold" else 1
+        deployment.fold = 0 if change.endswith("_fold") else 1
         if not self._roll_out(functools.partial(install, f"{old} {change}"), may_stall=True):
             if not any(node.failed_starts for node in deployment.nodes):
                 self.report.require(9, "release_stalls", self._unavailable)
@@ -208,7 +221,10 @@ class Operator:
             return
         for node in deployment.spares:
             install(f"{old} {change}", node)
-        deployment.fold = 2 if change == "new_fold" else 1
+        self.healed.wait()
+        self.report.require(9, "sample_stalls",
+                            lambda: [node for node in deployment.instances if not node.has_sampled()])
+        deployment.fold = 2 if change.endswith("_fold") else 1
         for wallet in CANARIES:
             write = self.client.execute("post", wallet)
             if write.result == "refused":

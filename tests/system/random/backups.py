@@ -11,6 +11,8 @@ from tests.system.random.deployment import tool_problem
 from tests.system.random.node import Node
 from tests.system.random.servers import DATABASE
 
+FORGOTTEN_VERSION = "kFoldVersion is unchanged"
+
 
 class Backups:
     def __init__(self, branches: Branches) -> None:
@@ -28,6 +30,9 @@ class Backups:
         self.report.require(6, "tool_fails", attempt)
         if problem := tool_problem("verify", self.folder):
             self.report.violate(1, "backup_damaged", problem)
+        code, plan = self.deployment.instance(target).run_once(plan_upgrade=self.folder)
+        if code != 0 or FORGOTTEN_VERSION in plan:
+            self.report.violate(9, "wrong_plan", f"--plan_upgrade of the same program exits with {code}: {plan}")
 
     @contextlib.contextmanager
     def guarding_newest(self) -> Iterator[None]:

@@ -48,7 +48,7 @@ class Write:
         if self.verb == "forget":
             parts.append((self.wallet, f"{self.entry}/erased"))
         if other := self.body.get("also"):
-            parts.append((other, f"{self.entry}/part"))
+            parts += [(other, f"{self.entry}/part{n or ''}") for n in range(self.body.get("repeats", 0) + 1)]
         return parts
 
     def effect(self, name: str) -> Any:

@@ -73,6 +73,15 @@ class Node:
             self._report.note(f"{self} loses its data directory")
         shutil.rmtree(self.data_dir, ignore_errors=True)
 
+    def has_sampled(self) -> bool:
+        folds = self.data_dir / "folds"
+        return folds.exists() and not folds.read_text("utf-8").endswith("sampled \n")
+
+    def forget_build(self) -> None:
+        """Makes the next start compare the stored states with its fold, as a new build would."""
+        if (folds := self.data_dir / "folds").exists():
+            folds.write_text(folds.read_text("utf-8").partition("sampled ")[0] + "sampled \n", "utf-8")
+
     def start(self) -> None:
         self._supervisor.start()
 
@@ -111,7 +120,7 @@ class Node:
                 running.kill()
 
     def run_once(self, **changed_flags: object) -> tuple[int | None, str]:
-        """Runs the program while the node is stopped. The exit code is None if it keeps running."""
+        """Runs the program outside the supervisor. The exit code is None if it keeps running."""
         output = self.data_dir.with_suffix(".once")
         output.unlink(missing_ok=True)
         with self._spawn(self.flags | changed_flags, output) as running:

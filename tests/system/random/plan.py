@@ -26,7 +26,7 @@ FAULTS = {
     "partner_down": "calls", "partner_hangs": "calls", "partner_refuses": "saga",
     "projection_throws": "projection", "outbox_throws": "outbox", "unstorable_row": "postgres",
 }
-RELEASES = {"new_fold": "", "new_placement": "partitions", "new_command_name": "outbox"}
+RELEASES = {"new_fold": "", "forgotten_fold": "", "new_placement": "partitions", "new_command_name": "outbox"}
 # A part of a data directory is rolled back, deleted, or taken from another installation. "folders" means the log and
 # the read models, and "volume" includes the files beside them.
 WRONG_FILES = {
@@ -54,8 +54,8 @@ IMPLIED = {
     "kafka": ("topics", "cluster", "copies"), "query_service": ("queries",), "calls": ("outbox", "saga"),
     "repairs": ("cluster", "quick_moves"),
 }
-# These can leave the data unusable, which ends the run, so they come last.
-DESTRUCTIVE = ("new_placement",)
+# These come last. All releases are one build, so a restored directory would not notice this one.
+LAST = ("forgotten_fold",)
 # A brief fault heals before the service has reacted. A long one outlasts the framework's fixed timeouts.
 DURATIONS = {"brief": 8, "checked": 11, "long": 1}
 
@@ -138,7 +138,7 @@ def draw(seed: int, layout: str = "") -> Plan:
             plan = dataclasses.replace(plan, features=(*plan.features, feature))
     for _ in range(3):
         plan = dataclasses.replace(plan, rounds=(*plan.rounds, draw_round(plan, rng)))
-    return dataclasses.replace(plan, rounds=tuple(sorted(plan.rounds, key=lambda one: one.action in DESTRUCTIVE)))
+    return dataclasses.replace(plan, rounds=tuple(sorted(plan.rounds, key=lambda one: one.action in LAST)))
 
 
 def pairs_of(plan: Plan) -> set[tuple[str, str]]:

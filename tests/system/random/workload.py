@@ -102,7 +102,7 @@ class Workload:
         body: dict[str, Any] = {"effects": effects} | ({"reject": True} if rng.random() < 0.1 else {})
         other = f"{wallet.split('.')[0]}.{rng.choice(OWNERS)}"
         if has("atomic") and other != wallet and rng.random() < 0.5:
-            body["also"] = other
+            body |= {"also": other, "repeats": rng.choices((0, 1, 20), (40, 9, 1))[0]}
         return self.client.new_write(caller, "post", wallet, **body)
 
     def _post(self, caller: str, node: Node, rng: random.Random) -> None:

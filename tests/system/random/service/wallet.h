@@ -21,6 +21,12 @@ inline bool Has(const std::string& feature) {
   return (" " + Variable("RANDOM_FEATURES") + " ").find(" " + feature + " ") != std::string::npos;
 }
 
+// A release that changes Evolve without kFoldVersion. Its decisions can see old snapshots until that is noticed.
+inline bool ForgetsVersion() {
+  static const bool forgets = Has("forgotten_fold");
+  return forgets;
+}
+
 template <class Message>
 Message WithEntry(const std::string& entry) {
   Message message;
@@ -48,7 +54,7 @@ struct Wallet {
   template <class E>
   static void Append(State& state, const E& event) {
     state.add_entries(event.entry());
-    state.set_total(state.total() + kFold);
+    state.set_total(state.total() + (ForgetsVersion() ? 2 : kFold));
   }
   static void Evolve(State& state, const v1::Opened& event) {
     state.set_client_id(event.client_id());
@@ -76,11 +82,13 @@ struct Wallet {
   }
   static Decision Decide(const State& state, const v1::Post& command, const daybook::Context& context) {
     if (state.owner().empty()) return daybook::Reject{daybook::Code::kNotFound, "NO_SUCH_WALLET"};
-    if (daybook::Revision(state.entries_size()) != context.revision || state.total() != kFold * state.entries_size()) {
+    const bool has_other_total = !ForgetsVersion() && state.total() != kFold * state.entries_size();
+    if (daybook::Revision(state.entries_size()) != context.revision || has_other_total) {
       return daybook::Reject{daybook::Code::kInvalidArgument, "WRONG_STATE"};
     }
-    if (!command.also().empty()) {
-      const auto part = WithEntry<v1::Post>(command.entry() + "/part");
+    if (command.repeats() > 0) context.AllowRepeats();
+    for (unsigned i = 0; i <= command.repeats() && !command.also().empty(); ++i) {
+      const auto part = WithEntry<v1::Post>(command.entry() + "/part" + (i == 0 ? "" : std::to_string(i)));
       if (const auto refusal = context.Try<Wallet>(command.also(), part)) return *refusal;
     }
     if (command.reject()) return daybook::Reject{daybook::Code::kFailedPrecondition, "AS_REQUESTED"};

@@ -31,7 +31,7 @@ daybook_module(app
           internal/lists/list_cursors.cc internal/lists/list_fields.cc internal/lists/list_index.cc
           internal/lists/list_pages.cc internal/lists/list_scans.cc internal/lists/text_folding.cc
           internal/engine/command_gate.cc internal/engine/held_saga.cc internal/engine/ticker.cc
-          internal/engine/model_gates.cc
+          internal/engine/model_gates.cc internal/engine/log_readers.cc
           internal/upgrade/fold_record.cc internal/upgrade/fold_sample.cc internal/upgrade/fold_watch.cc
           internal/upgrade/late_checks.cc internal/upgrade/log_sample.cc internal/upgrade/placement_guard.cc
           internal/upgrade/plan_upgrade.cc internal/upgrade/upgrade_check.cc

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/erasure/internal/start.h"
@@ -30,7 +31,7 @@ Sweeper& StartSweeper(absl::Duration interval, Sweeper::Sweep sweep, TrackedLog*
 absl::StatusOr<TrackedLog*> HideErased(const SweepOptions& options, app::Engine& engine, TrackedLog::Parts parts,
                                        app::Host& host) {
   if (engine.has_external_events()) {
-    engine.HideErased(host.Keep(NewStreamSearch(parts.aggregates, engine.partition().store())));
+    engine.HideErased(host.Keep(NewStreamSearch(parts.aggregates, app::internal::EngineCore::Of(engine).raw_log())));
     return nullptr;
   }
   if (!engine.has_whole_log()) {

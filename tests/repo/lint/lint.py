@@ -13,6 +13,7 @@ import subprocess
 import sys
 
 import layers
+import raw_log
 from source import Source
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
@@ -38,6 +39,7 @@ ALLOWED = [
     ("raw_id", "framework/daybook/cdc/*.h", "Kafka's partitions are not ours, and are signed 32-bit numbers there"),
     ("getenv", "tests/system/random/service/*", "it is configured before any flag is parsed"),
     ("sleep", "tests/system/random/service/machine.cc", "it polls memory that another process writes"),
+    *raw_log.ALLOWED,
 ]
 
 # name: (pattern on code without comments and literals, where it does not apply, what to do instead)
@@ -297,6 +299,7 @@ def findings_in(source, list_of=read_list):
         yield from check(source)
     yield from check_internal_members(source)
     yield from check_using(source)
+    yield from raw_log.check(source)
     yield from check_example_words(source)
     yield from check_listed(source, list_of)
 

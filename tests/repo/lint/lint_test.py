@@ -304,6 +304,14 @@ TEST(A, B) {}
         self.assertEqual(rules(path, header(path, "void F(Position position);")), [])
         self.assertEqual(rules(STORE, "void F(bool sync);\n"), [], "a .cc file is its own business")
 
+    def test_the_raw_log_has_one_accessor_and_listed_callers(self):
+        path = "framework/daybook/app/x.cc"
+        for bypass in ("engine.partition().store();", "engine.partitions()[p.value()]->store();"):
+            self.assertIn("raw_store", rules(path, bypass))
+        for use in ("core.raw_log(p);", "partition->store();"):
+            self.assertEqual(rules(path, use), ["raw_log"])
+        self.assertEqual(rules(path, "engine.store(); engine.log(p);"), [])
+
     def test_notes_to_oneself(self):
         self.assertEqual(rules(STORE, "// TO" + "DO: later\n"), ["todo"])
         self.assertEqual(rules(STORE, 'Use("TO' + 'DO");\n'), [])

@@ -174,13 +174,38 @@ class UpgradeTest(Case):
         self.start("--partitions=2", *NEW_FOLD, data="other").wait_model("balances.v1", "error", "ends before it")
         self.assertEqual(self.sql("SELECT cents FROM wallet"), "5", data_fault("the last copy was deleted"))
 
-    def test_a_forgotten_fold_version_rebuilds_and_so_does_its_rollback(self):
+    def use_another_build(self):
         notes = subprocess.check_output(["readelf", "-n", self.binary], text=True)
         build = bytes.fromhex(notes.split("Build ID: ")[1].split()[0])
         other = self.folder / "wallets"
-        other.write_bytes(pathlib.Path(self.binary).read_bytes().replace(build, build[::-1]))
+        other.write_bytes(pathlib.Path(self.binary).read_bytes().replace(build, os.urandom(len(build))))
         other.chmod(0o755)
         self.binary = other
+
+    def test_a_restore_does_not_undo_the_rebuild_for_a_forgotten_fold_version(self):
+        dump = subprocess.check_output([BINARIES / "pg_dump", "-c", "--if-exists", self.server.url("test")], text=True)
+        self.use_another_build()
+        service = self.start("--partitions=2", "--doubles")
+        wait_for(lambda: service.cents("a") == 10, "the sample finds the difference")
+        service.stop()
+        self.server.sql(dump, "test")
+        self.assert_release(10, 1, "--doubles")
+        self.use_another_build()
+        self.assert_release(10, 0, "--doubles")
+        self.sql("CREATE DATABASE old")
+        self.addCleanup(self.server.sql, "DROP DATABASE old")
+        self.server.sql(dump, "old")
+        restore = "DROP DATABASE test WITH (FORCE); CREATE DATABASE test TEMPLATE old"
+        service = self.start("--partitions=2", "--doubles").wait_caught_up()
+        wait_for(lambda: self.sql("SELECT count(*) FROM daybook_folds WHERE value = 'done'") == "2", "it has sampled")
+        self.server.sql(restore)
+        self.assertEqual(wait_for(lambda: (found := service.cents("a")) in (5, 10) and found, "it is served"), 10)
+        (self.folder / "data/folds").unlink()  # as on an instance that has joined after the correction
+        self.server.sql(restore)
+        wait_for(lambda: service.cents("a") == 10, "another sample finds the difference")
+
+    def test_a_forgotten_fold_version_rebuilds_and_so_does_its_rollback(self):
+        self.use_another_build()
         service = self.start("--partitions=2", "--doubles")
         wait_for(lambda: service.cents("a") == 10, "the sample finds the difference")
         service.stop()
@@ -256,17 +281,35 @@ class ParkingTest(Case):
         skipped = service.admin("POST", "/models/totals.v1/parked:skip?all")
         self.assertEqual((skipped["dropped"], skipped["applied"], service.total()), (2, 1, 27))
 
-    def test_an_atomic_command_is_parked_and_retried_as_a_whole(self):
+    def test_a_refused_statement_holds_back_only_its_part_of_an_atomic_command(self):
         service = self.start().wait_caught_up()
         self.sql("ALTER TABLE entry ADD CONSTRAINT positive CHECK (cents > 0)")
         service.send("a2", "pay", {"to": "a3", "cents": 5})
         service.send("a3", "pay", {"to": "a1", "cents": 2})
-        service.deposit("a1", 1)
-        self.assertEqual(self.sql("TABLE entry"), "", data_fault("a part of a command was committed"))
+        self.assertEqual(service.total(service.deposit("a1", 1)), 8)
         self.sql("ALTER TABLE entry DROP CONSTRAINT positive")
-        self.assertEqual(service.admin("POST", "/models/totals.v1/parked:retry?key=wallet/a1")["applied"], 0)
-        self.assertEqual(service.admin("POST", "/models/totals.v1/parked:retry?all")["applied"], 5)
-        self.assertEqual(self.sql("SELECT cents FROM entry").split(), ["5", "-5", "2", "-2", "1"])
+        self.assertEqual(service.admin("POST", "/models/totals.v1/parked:retry?key=wallet/a3")["applied"], 1)
+        self.assertEqual(service.admin("POST", "/models/totals.v1/parked:retry?all")["applied"], 1)
+        self.assertEqual(self.sql("TABLE total"), "1|5", data_fault("a part is lost or repeated"))
+
+    def test_a_deferred_constraint_keeps_the_parts_of_a_command_together(self):
+        service = self.start().wait_caught_up()
+        self.sql("CREATE TABLE zero (cents bigint PRIMARY KEY); INSERT INTO zero VALUES (0); "
+                 "ALTER TABLE total ADD FOREIGN KEY (cents) REFERENCES zero INITIALLY DEFERRED; "
+                 "ALTER TABLE entry ADD CONSTRAINT positive CHECK (cents > 0)")
+        service.deposit("throws", 1)
+        service.send("a1", "pay", {"to": "a2", "cents": 5})
+        self.assertEqual(self.sql("TABLE entry; ALTER TABLE entry DROP CONSTRAINT positive"), "")
+        self.assertEqual(service.admin("POST", "/models/totals.v1/parked:retry?all")["applied"], 2)
+
+    def test_an_erasure_waits_for_a_version_that_is_not_served(self):
+        self.start().wait_caught_up().stop()
+        service = self.start("--release=2", "--erasure_sweep=24h").wait_caught_up()
+        self.sql("ALTER TABLE wallets_totals_v2.entry ADD CHECK (cents > 1)")
+        service.deposit("a", 1)
+        service.send("a", "forget")
+        service.admin("POST", "/erasures/sweep")
+        wait_for(lambda: "totals.v2 has parked" in str(service.admin("GET", "/erasures")), "the erasure waits")
 
     def test_a_full_parking_stops_the_model_until_there_is_room(self):
         service = self.start().wait_caught_up()

@@ -1,13 +1,18 @@
 // A service with read models in PostgreSQL, for the tests in this folder.
 #include <algorithm>
+#include <iostream>
+#include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <variant>
 
+#include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
 #include "daybook/base/config.h"
+#include "daybook/core/outbox.h"
 #include "daybook/erasure/sweep.h"
 #include "daybook/postgres/database.h"
 #include "daybook/testing/seeded_bug.h"
@@ -19,6 +24,9 @@
 DAYBOOK_FLAG(int, release, "Test", 1, "0 has no tables, 1 has totals.v1, 2 adds totals.v2, and 3 has only that");
 DAYBOOK_FLAG(bool, doubles, "Test", false, "Evolve counts each deposit twice");
 DAYBOOK_FLAG(bool, raised, "Test", false, "the fold version is higher");
+DAYBOOK_FLAG(std::string, reader, "Test", "", "adds a reader of Trail: embedded, postgres or outbox");
+DAYBOOK_FLAG(bool, faulty, "Test", false, "that reader throws on some events");
+DAYBOOK_FLAG(bool, old_erasure, "Test", false, "only stores erasures, as an old event type");
 DAYBOOK_FLAG(bool, seeded_bug, "Test", false, "commit without comparing the checkpoint");
 
 namespace wallets {
@@ -101,6 +109,74 @@ struct Totals2 : Totals, daybook::postgres::States<Wallet> {
   static constexpr std::string_view kName = "totals.v2";
 };
 
+struct OldWallet : Wallet {
+  using Command = std::variant<v1::Forget>;
+  using Event = std::variant<v1::Deposited, v1::Described, v1::Closed>;
+  using Decision = daybook::Decision<Event>;
+
+  static Decision Decide(const State&, const v1::Forget&, const Context&) { return Emit(v1::Closed()); }
+  static void Evolve(State&, const auto& /*event*/) {}
+};
+
+// Each kind of reader records the revisions that it applies, for readers_test.py.
+struct Trail {
+  static constexpr std::string_view kName = "trail.v1";
+  static inline bool is_faulty = false;
+
+  template <class E>
+  static std::string StepOf(const daybook::Recorded<E>& recorded) {
+    bool is_bad = std::is_same_v<E, v1::Forgotten> && recorded.stream.key() == "unforgettable";
+    if constexpr (std::is_same_v<E, v1::Deposited>) is_bad = recorded.event.cents() == 13;
+    if (is_faulty && is_bad) throw std::runtime_error("an unlucky event");
+    return std::to_string(recorded.revision.value());
+  }
+};
+
+struct EmbeddedTrail : Trail {
+  template <class E>
+  static void On(const daybook::Recorded<E>& recorded, daybook::ViewWriter& out) {
+    v1::WalletState step;
+    step.add_labels(StepOf(recorded));
+    out.Put(recorded.stream.key(), out.Get(recorded.stream.key()).value_or("") + step.SerializeAsString());
+  }
+};
+
+struct PostgresTrail : Trail, daybook::postgres::States<Wallet> {
+  static constexpr std::string_view kSchema = "CREATE TABLE trail (id text, step text, number serial)";
+
+  template <class E>
+  static void On(const daybook::Recorded<E>& recorded, Sql& sql) {
+    sql.Execute("INSERT INTO trail VALUES ($1, $2)", recorded.stream.key(), StepOf(recorded));
+  }
+};
+
+struct OutboxTrail {
+  static constexpr std::string_view kCategory = "trail";
+  using Input = Wallet::Event;
+
+  template <class E>
+  static void On(const v1::WalletState&, const daybook::Recorded<E>& recorded, daybook::Outgoing& out) {
+    v1::WalletRequest step;
+    step.set_id(Trail::StepOf(recorded));
+    out.Call("print", step);
+    if constexpr (std::is_same_v<E, v1::Described>) out.Call("offline", recorded.event);
+  }
+};
+
+struct TrailPartners final : daybook::app::Extension {
+  absl::Status Start(daybook::app::Engine& engine, daybook::app::Host& /*host*/) override {
+    engine.processes().AnswerCalls<v1::WalletRequest, v1::Total>(
+        "print", {}, [](const auto& call, const auto& step, auto done) {
+          std::cerr << absl::StrCat("trail ", call.process_key, " ", step.id(), "\n");
+          done(v1::Total());
+        });
+    engine.processes().AnswerCalls<v1::Described, v1::Total>("offline", {}, [](const auto&, const auto&, auto done) {
+      done(absl::UnavailableError("the partner is offline"));
+    });
+    return absl::OkStatus();
+  }
+};
+
 static absl::StatusOr<v1::WalletState> ReadWallet(const v1::WalletRequest& request, Reader& sql) {
   v1::WalletState wallet;
   DAYBOOK_RETURN_IF_ERROR(sql.SelectOne(wallet, "SELECT * FROM wallet WHERE id = $1", request.id()));
@@ -127,9 +203,14 @@ static int Main(int argc, char** argv) {
   if (has("--seeded_bug")) bug.emplace("checkpoint_not_compared");
   if (has("--doubles")) Wallet::factor = 2;
   if (has("--raised")) Wallet::kFoldVersion = 1;
+  Trail::is_faulty = has("--faulty");
 
   daybook::App app({.name = "wallets", .about = "Wallets, for tests.", .version = "0.1.0"});
-  app.Add<Wallet>().History<Wallet>("/wallets/{id}/history");
+  if (has("--old_erasure"))
+    return app.Add<OldWallet>().Command<OldWallet, v1::Forget>(Method::kPost, "/wallets/{id}:forget").Main(argc, argv);
+  daybook::AggregateOptions options;
+  options.upcasters.Rename("wallets.v1.Closed", "wallets.v1.Forgotten");
+  app.Add<Wallet>(options).History<Wallet>("/wallets/{id}/history");
   app.Command<Wallet, v1::Deposit>(Method::kPost, "/wallets/{id}:deposit");
   app.Command<Wallet, v1::Pay>(Method::kPost, "/wallets/{id}:pay");
   app.Command<Wallet, v1::Describe>(Method::kPost, "/wallets/{id}:describe");
@@ -138,6 +219,10 @@ static int Main(int argc, char** argv) {
     app.With(daybook::erasure::Sweep()).With(daybook::topics::Cluster()).With(daybook::topics::Kafka());
     return app.Main(argc, argv);
   };
+  if (has("--reader=embedded"))
+    app.Project<EmbeddedTrail, Wallet>().View<EmbeddedTrail, v1::WalletState>("/trails/{id}");
+  if (has("--reader=postgres")) app.ProjectTo<PostgresTrail, Wallet>(daybook::postgres::Database::FromSettings());
+  if (has("--reader=outbox")) app.Outbox<OutboxTrail, Wallet>().With(std::make_unique<TrailPartners>());
   if (has("--release=0")) return run();
   // [project]
   const auto database = daybook::postgres::Database::FromSettings();

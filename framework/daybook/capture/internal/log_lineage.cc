@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/history.h"
@@ -37,7 +38,8 @@ bool ContinuesHistory(app::Engine& engine, const std::string& recorded) {
   for (std::size_t i = 1; i < words.size(); ++i) {
     const std::optional<LogMark> mark = LogMark::Parse(words[i]);
     if (!mark || i > engine.partitions().size()) return false;
-    const auto lineage = store::internal::LineageOf(engine.partitions()[i - 1]->store(), *mark);
+    const auto lineage = store::internal::LineageOf(
+        app::internal::EngineCore::Of(engine).raw_log(PartitionId(static_cast<std::uint32_t>(i - 1))), *mark);
     if (!lineage.ok() || *lineage != store::internal::Lineage::kContinues) return false;
   }
   return true;

@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/internal/personal_data.h"
 #include "daybook/codec/message_codec.h"
@@ -112,7 +113,7 @@ bool IsOutbox(const AggregatePart& process) {
 // An instance takes a stream's events in order, so only the last one matters. It may never have been an input.
 absl::Status CheckNoInputWaits(app::Engine& engine, const StreamId& instance, const Exposure& exposure) {
   if (IsOutbox(*exposure.process)) {  // it needs the original values of the events that it reads again
-    store::EventStore& log = engine.partitions()[exposure.last_input.partition.value()]->store();
+    store::EventStore& log = app::internal::EngineCore::Of(engine).raw_log(exposure.last_input.partition);
     return process::internal::CheckOutboxHasPassed(log, instance.category(), exposure.last_input.position);
   }
   const std::string list = absl::StrCat(ToAbsl(process::kTodoListPrefix), ToAbsl(instance.category()));

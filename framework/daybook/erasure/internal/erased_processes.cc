@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -89,7 +90,8 @@ absl::StatusOr<bool> ErasedProcesses::FailErasedCalls(Task& task, Revision bound
   DAYBOOK_ASSIGN_OR_RETURN(const auto state, engine_.commander(task.instance.category()).Load(task.instance.key()));
   bool has_none = true;
   for (const v1::SentCall& call : dynamic_cast<const v1::ProcessState&>(*state).calls()) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, erased.Has(engine_.partition().store(), task.instance, call.id()));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased,
+                             erased.Has(app::internal::EngineCore::Of(engine_).raw_log(), task.instance, call.id()));
     if (!is_erased) continue;
     v1::ProcessCallAnswer answer;
     answer.set_call_id(call.id());
@@ -159,7 +161,7 @@ bool ErasedProcesses::IsStale(const StreamId& instance, std::string_view call_id
     if (const auto found = guards_.find(instance); found != guards_.end()) guards = found->second;
   }
   for (const auto& [task, erased] : guards) {
-    if (erased.Has(engine_.partition().store(), instance, call_id).value_or(true)) return true;
+    if (erased.Has(app::internal::EngineCore::Of(engine_).raw_log(), instance, call_id).value_or(true)) return true;
   }
   const auto state = engine_.commander(instance.category()).Load(instance.key());  // the to-do list may be behind it
   return !state.ok() || process::internal::FindCall(dynamic_cast<const v1::ProcessState&>(**state), call_id) == nullptr;

@@ -11,6 +11,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/fixed_input.h"
@@ -111,7 +112,7 @@ class PublishedEvents final : public bus::internal::EventFilter {
 std::unique_ptr<bus::internal::EventFilter> NewPublisherFilter(app::Engine& engine,
                                                                const std::vector<AggregatePart>& aggregates,
                                                                PartitionId partition) {
-  if (&engine.log(partition) == &engine.partitions()[partition.value()]->store()) return nullptr;
+  if (&engine.log(partition) == &app::internal::EngineCore::Of(engine).raw_log(partition)) return nullptr;
   return std::make_unique<PublishedEvents>(engine, aggregates, partition);
 }
 

@@ -46,7 +46,7 @@ std::vector<store::EventStore*> LogsOf(const app::Engine& engine) {
 
 // In a restored backup, only partition 0 knows of the register. Its replica opens in the background.
 absl::Status CheckNeedsNoRegister(app::Engine& engine, const RestoreGuard& guard) {
-  const store::MovableLog& log = *store::MovableLog::Of(engine.partitions().front()->store());
+  const store::MovableLog& log = *store::MovableLog::Of(app::internal::EngineCore::Of(engine).raw_log(PartitionId()));
   const absl::Duration deadline = MonotonicNow() + kReplicaOpenWait;
   while (log.is_on_disk() && MonotonicNow() < deadline) {
     if (const auto replica = log.replica()) return guard.RequireIn(*replica);

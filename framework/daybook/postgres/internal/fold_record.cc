@@ -20,8 +20,10 @@ using Entries = FoldRecord::Entries;
 
 constexpr char kCommentStart[] = "Daybook read model ";
 constexpr char kOutdated[] = "outdated";
+constexpr char kSampleDone[] = "done";
 
 std::string OwnBuild() { return "build " + app::BuildId(); }
+std::string OwnSample() { return "sample " + app::BuildId(); }
 
 std::string Lookup(const Entries& entries, const std::string& name) {
   const auto found = entries.find(name);
@@ -215,6 +217,24 @@ absl::Status FoldRecord::MarkWrong(Connection& database, const std::string& cate
 
 bool FoldRecord::WasMarkedBy(const std::string& program) const { return entries_.contains("rebuilt " + program); }
 
+absl::Status FoldRecord::NoteEmpty(Connection& database, const Entries& corrections) {
+  Entries changes = {{OwnSample(), kSampleDone}};
+  for (const auto& [category, program] : corrections) changes["rebuilt " + program] = "";
+  return exists_ ? Store(database, changes) : absl::OkStatus();
+}
+
+absl::StatusOr<bool> FoldRecord::BeginSample(Connection& database) const {
+  if (!exists_ || Lookup(entries_, OwnSample()) == kSampleDone) return false;
+  const std::string insert = "INSERT INTO " + table_ + " VALUES ($1, '') ON CONFLICT DO NOTHING";
+  DAYBOOK_RETURN_IF_ERROR(database.Query(insert, OwnSample()).status());
+  return true;
+}
+
+absl::Status FoldRecord::FinishSample(Connection& database) const {
+  return database.Query("UPDATE " + table_ + " SET value = $2 WHERE name = $1", OwnSample(), std::string(kSampleDone))
+      .status();
+}
+
 absl::StatusOr<std::string> FoldRecord::Claim(Connection& database) const {
   const std::string upsert =
       "INSERT INTO " + table_ +
@@ -228,12 +248,12 @@ absl::Status FoldRecord::RejectClaim(Connection& database) const {
 }
 
 absl::StatusOr<FoldRecord::News> FoldRecord::Poll(Connection& database) const {
-  News news;
-  if (!exists_) return news;
-  DAYBOOK_ASSIGN_OR_RETURN(const Result rows,
-                           database.Query("SELECT name FROM " + table_ + " WHERE name IN ('claim', 'wrong')"));
-  for (int row = 0; row < rows.rows(); ++row) (rows.text(row, 0) == "claim" ? news.is_claimed : news.is_wrong) = true;
-  return news;
+  if (!exists_) return News();
+  const std::string select = "SELECT name, value FROM " + table_ + " WHERE name IN ('claim', 'wrong', $1)";
+  DAYBOOK_ASSIGN_OR_RETURN(const Result rows, database.Query(select, OwnSample()));
+  Entries found;
+  for (int row = 0; row < rows.rows(); ++row) found.emplace(rows.text(row, 0), rows.text(row, 1));
+  return News{found.contains("claim"), found.contains("wrong"), Lookup(found, OwnSample()) != kSampleDone};
 }
 
 std::string CommentOf(const Definition& definition) {

@@ -51,6 +51,13 @@ class FoldRecord {
   // Makes Compare report a difference to all writers.
   absl::Status MarkWrong(Connection& database, const std::string& category, const std::string& program);
   bool WasMarkedBy(const std::string& program) const;
+  // Notes that the tables are empty, so they need neither a sample nor the corrections of these programs, by category.
+  absl::Status NoteEmpty(Connection& database, const Entries& corrections);
+
+  // These need no transaction. BeginSample returns false if this build has finished one. FinishSample has no effect if
+  // the tables were restored in between.
+  absl::StatusOr<bool> BeginSample(Connection& database) const;
+  absl::Status FinishSample(Connection& database) const;
 
   // These need no transaction. A program that differs claims the tables, and any that does not rejects the claim.
   // Claim returns the same text for as long as nobody does so.
@@ -59,6 +66,7 @@ class FoldRecord {
   struct News {
     bool is_claimed = false;
     bool is_wrong = false;
+    bool needs_sample = false;
   };
   absl::StatusOr<News> Poll(Connection& database) const;
 

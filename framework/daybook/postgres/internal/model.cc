@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
@@ -51,7 +52,7 @@ Model::Model(Options options, std::unique_ptr<Translator> translator, app::Engin
 
 runtime::internal::LeaderWork Model::AsLeaderWork() const {
   const auto progress = [this](PartitionId partition) {
-    return watch_.Progress(partition, engine_.partitions()[partition.value()]->store().DurableWatermark());
+    return watch_.Progress(partition, app::internal::EngineCore::Of(engine_).raw_log(partition).DurableWatermark());
   };
   return {"the read model " + options_.definition.name, progress, [this] { return watch_.Probe(); }};
 }

@@ -58,6 +58,7 @@ class Model final : public projection::internal::ExternalModel {
   absl::StatusOr<std::vector<projection::ParkedMessage>> OldestParked(const projection::ParkedKey& key) const override;
   absl::StatusOr<bool> HasOtherState(const StreamId& stream, const projection::internal::Refold& refold) const override;
   absl::Status RebuildWrong(const std::string& category, const std::string& program) override;
+  absl::Status SampleOnce(absl::FunctionRef<absl::Status(const std::string&)> sample) override;
   void Release(projection::Unpark how, std::optional<std::string> key, projection::UnparkedHandler done) override;
   void Serve(absl::Duration timeout, projection::ReachedHandler done) override;
   void RemoveVersion(projection::ReachedHandler done) override;
@@ -99,6 +100,10 @@ class Model final : public projection::internal::ExternalModel {
 
   // These are in model_rebuild.cc.
   const StateTable* TableOf(std::string_view category) const;
+  // Returns the programs that have corrected the folds of its states, by category, as the data directory records them.
+  FoldRecord::Entries Corrections() const;
+  // Marks the tables as wrong if they are older than such a correction.
+  absl::Status RepeatCorrections(Connection& database, const std::vector<Checkpoint>& stored);
   absl::Status PollRecord(Connection& database);
   // Takes the place of Step's work while there is a difference.
   absl::Status AwaitRebuild(Connection& database);
@@ -122,6 +127,7 @@ class Model final : public projection::internal::ExternalModel {
   std::atomic<int> open_requests_ = 0;
   std::atomic<std::uint64_t> served_generation_ = 0;  // 0 = none
   std::atomic<Rows> rows_ = Rows::kUnchecked;
+  std::atomic<bool> needs_sample_ = false;
   std::atomic<bool> is_marked_wrong_ = false;     // and Run has not seen that yet
   std::atomic<std::int64_t> advanced_at_ms_ = 0;  // monotonic: when Run last wrote a batch, or found no work
   WriterWatch watch_;

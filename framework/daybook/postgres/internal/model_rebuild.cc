@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/upgrade/fold_record.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
@@ -58,8 +59,47 @@ absl::Status Model::RebuildWrong(const std::string& category, const std::string&
   return WithAdvice(options_.catalog.Change(database, mark));
 }
 
+absl::Status Model::SampleOnce(absl::FunctionRef<absl::Status(const std::string&)> sample) {
+  if (!needs_sample_ || rows_ != Rows::kComparable || translator_->tables().empty()) return absl::OkStatus();
+  const auto connect = [this] { return Connection::OpenBriefly(options_.database, {kCheckName}, kCheckSilenceMax); };
+  FoldRecord record;
+  {  // the sample opens connections of its own
+    DAYBOOK_ASSIGN_OR_RETURN(Connection database, connect());
+    DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, schema_));
+    DAYBOOK_ASSIGN_OR_RETURN(record, FoldRecord::Read(database, schema));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool has_begun, record.BeginSample(database));
+    if (!has_begun) return absl::OkStatus();
+  }
+  for (const StateTable* const table : translator_->tables())
+    DAYBOOK_RETURN_IF_ERROR(sample(table->aggregate().category));
+  if (rows_ != Rows::kComparable) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(Connection database, connect());
+  return record.FinishSample(database);
+}
+
+FoldRecord::Entries Model::Corrections() const {
+  if (engine_.directory().path.empty()) return {};
+  FoldRecord::Entries corrections = app::internal::FoldRecord::Read(engine_.directory().path).corrected_by;
+  std::erase_if(corrections, [this](const auto& one) { return TableOf(one.first) == nullptr; });
+  return corrections;
+}
+
+absl::Status Model::RepeatCorrections(Connection& database, const std::vector<Checkpoint>& stored) {
+  for (const auto& [category, program] : Corrections()) {
+    if (!record_.exists() || record_.WasMarkedBy(program)) continue;
+    for (std::size_t i = 0; i < stored.size(); ++i) {
+      // The tables of another log are neither served nor changed.
+      if (absl::IsFailedPrecondition(partitions_[i].CheckHistory(stored[i]))) return absl::OkStatus();
+    }
+    DAYBOOK_RETURN_IF_ERROR(record_.MarkWrong(database, category, program));
+    DAYBOOK_ASSIGN_OR_RETURN(difference_, record_.Compare(database, translator_->tables()));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Model::PollRecord(Connection& database) {
   DAYBOOK_ASSIGN_OR_RETURN(const FoldRecord::News news, record_.Poll(database));
+  needs_sample_ = news.needs_sample;
   if (news.is_wrong) return Prepare(database);
   return news.is_claimed && !engine_.has_external_events() ? record_.RejectClaim(database) : absl::OkStatus();
 }
@@ -124,6 +164,7 @@ absl::Status Model::Rebuild(Connection& database) {
     DAYBOOK_RETURN_IF_ERROR(schema.Truncate(database));
     DAYBOOK_RETURN_IF_ERROR(checkpoints_.Fill(database));
     DAYBOOK_RETURN_IF_ERROR(JoinTables(database));
+    DAYBOOK_RETURN_IF_ERROR(record_.NoteEmpty(database, Corrections()));
   } else {
     DAYBOOK_RETURN_IF_ERROR(schema.Clear(database));
     DAYBOOK_RETURN_IF_ERROR(CreateTables(database));

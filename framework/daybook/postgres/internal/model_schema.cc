@@ -59,6 +59,7 @@ absl::Status Model::CreateTables(Connection& database) {
   DAYBOOK_RETURN_IF_ERROR(checkpoints_.Create(database));
   for (const StateTable* const table : translator_->tables()) DAYBOOK_RETURN_IF_ERROR(table->Create(database));
   DAYBOOK_RETURN_IF_ERROR(JoinTables(database));
+  DAYBOOK_RETURN_IF_ERROR(record_.NoteEmpty(database, Corrections()));
   return Annotate(database.Script(options_.definition.schema_sql), "kSchema");
 }
 
@@ -74,7 +75,10 @@ absl::Status Model::OpenTables(Connection& database, const Schema& schema) {
     Log(LogLevel::kWarning, "kSchema has changed, but it runs only once: give the read model a new name, or rebuild it",
         {{"projection", options_.definition.name}});
   }
-  if (!engine_.has_external_events()) return JoinTables(database);
+  if (!engine_.has_external_events()) {
+    DAYBOOK_RETURN_IF_ERROR(JoinTables(database));
+    return RepeatCorrections(database, stored);
+  }
   // A query service writes no rows, but its handlers need their columns.
   for (StateTable* const table : translator_->tables()) DAYBOOK_RETURN_IF_ERROR(table->Migrate(database));
   return absl::OkStatus();

@@ -22,6 +22,10 @@ constexpr absl::Duration kFailoverPatience = absl::Seconds(30);
 
 }  // namespace
 
+store::EventStore& PartitionSync::log() const {
+  return app::internal::EngineCore::Of(model_.engine).raw_log(partition_);
+}
+
 std::uint64_t PartitionSync::term() const {
   return model_.engine.has_external_events() ? 0 : model_.engine.partitions()[partition_.value()]->term();
 }
@@ -60,8 +64,7 @@ absl::Status PartitionSync::Observe(Connection& database, Checkpoint stored) {
   if (has_moved || !awaits_leader()) moved_at_ = MonotonicNow();
   if (!is_verified_) DAYBOOK_RETURN_IF_ERROR(Verify());
   if (leads() && is_verified_ && !has_retried_parked_) {  // a new release may be able to apply them
-    projection::Unparked ignored;
-    DAYBOOK_RETURN_IF_ERROR(writer_.Release(database, projection::Unpark::kRetry, std::nullopt, ignored));
+    DAYBOOK_RETURN_IF_ERROR(writer_.RetryAtStart(database));
     has_retried_parked_ = true;
   }
   Show();

@@ -60,7 +60,7 @@ class PartitionSync {
  private:
   std::uint64_t term() const;
   bool has_log() const { return model_.engine.has_whole_log() || leads(); }
-  store::EventStore& log() const { return model_.engine.partitions()[partition_.value()]->store(); }
+  store::EventStore& log() const;
   Position KnownEnd() const { return model_.engine.LogEnds()[partition_.value()].position; }
   // Compares the checkpoint with the log, and sets is_verified_ and conflict_.
   absl::Status Verify();

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -34,6 +35,7 @@ class SweepCheck {
 
   // Returns whether the event's type, or one that it is upcast to, has the option `erases`.
   bool Erases(const store::EventView& event) const;
+  bool CanBeErased(std::string_view stream) const { return types_.contains(stream.substr(0, stream.find('/'))); }
   // Adds the statement that lists the blank events, if there are any. Precondition: the commands follow the checkpoint.
   void Note(PartitionId partition, std::span<const Command> commands, std::vector<Statement>& out) const;
   // Call it before an event is applied that may have been swept already. kAborted: the tables must be rebuilt.

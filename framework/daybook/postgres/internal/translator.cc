@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
@@ -204,7 +205,8 @@ absl::Status Translator::TranslateOne(PartitionId partition, Command command, Sc
   for (const store::EventView& event : command) {
     const Input* const input = InputOf(event);
     if (input == nullptr) continue;
-    if (input->table != nullptr) DAYBOOK_RETURN_IF_ERROR(Evolve(*input, partition, event));
+    if (input->table != nullptr && scope != Scope::kStatements)
+      DAYBOOK_RETURN_IF_ERROR(Evolve(*input, partition, event));
     if (!input->handler || scope == Scope::kStateRows) continue;
     const auto handle = [&]() -> absl::Status {
       DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, metadata_));
@@ -233,7 +235,7 @@ absl::Status Translator::ReplayUpTo(PartitionId partition, const store::EventVie
     state.message->Clear();
     state.revision = Revision();
   }
-  store::EventStore& log = engine_.partitions()[partition.value()]->store();
+  store::EventStore& log = app::internal::EngineCore::Of(engine_).raw_log(partition);
   const auto earlier = log.ReadStream(StreamOf(event), state.revision.Next(), store::Direction::kForwards);
   for (; state.revision.Next() < event.revision; state.revision = state.revision.Next()) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool found, earlier->Next());

@@ -33,7 +33,7 @@ bool ContinuesPart(std::string_view part_envelope, const store::EventView& next)
 // Thread safety: one thread at a time; tables and Reads from any thread.
 class Translator {
  public:
-  enum class Scope : std::uint8_t { kAll, kStateRows };
+  enum class Scope : std::uint8_t { kAll, kStateRows, kStatements };
 
   // The engine outlives it. kInvalidArgument: an aggregate was not added, or a name cannot be used.
   static absl::StatusOr<std::unique_ptr<Translator>> Make(const Definition& definition, std::string_view schema,

@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -34,18 +35,15 @@ std::string StorableText(const absl::Status& error) {
   return ReplaceInvalidUtf8(text);
 }
 
+store::EventStore& Writer::log() const { return app::internal::EngineCore::Of(model_.engine).raw_log(partition_); }
+
 bool Writer::IsParked(Position position) const {
   return std::ranges::binary_search(parked_, position, {}, [](const auto& event) { return event.place.position; });
 }
 
 void Writer::IndexParked() {
   parked_keys_.clear();
-  for (const ParkedReference& event : parked_) parked_keys_.emplace(event.key, HoldOf(event));
-}
-
-Writer::Hold Writer::HoldOf(const ParkedReference& oldest) const {
-  const bool is_row = !model_.translator.has_own_statements() || oldest.why.starts_with(kRowRefused);
-  return is_row ? Hold::kOwnEvents : Hold::kWholeCommands;
+  for (const ParkedReference& event : parked_) parked_keys_.insert(event.key);
 }
 
 absl::Status Writer::Adopt(Connection& database, Checkpoint stored) {
@@ -88,58 +86,64 @@ absl::Status Writer::Write(Connection& database, std::span<const Command> comman
 }
 
 absl::Status Writer::Park(Connection& database, Command command, const absl::Status& error) {
-  std::map<std::string, std::vector<store::EventView>> parts;  // by key
+  std::vector<std::string> keys;
+  Refusals all;
   for (const store::EventView& event : command) {
-    if (model_.translator.Reads(event)) parts[model_.translator.ParkingKey(event)].push_back(event);
+    if (!model_.translator.Reads(event)) continue;
+    std::string key = model_.translator.ParkingKey(event);
+    if (all.emplace(key, StorableText(error)).second && !parked_keys_.contains(key)) keys.push_back(std::move(key));
   }
-  Refusal refusal;
-  for (const auto& [key, events] : parts) {
-    if (parked_keys_.contains(key)) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(std::string why, TryRows(database, events));
-    if (!why.empty()) refusal.of_rows[key] = std::move(why);
+  if (all.size() > 1 && !keys.empty()) {
+    Refusals some = all;
+    DAYBOOK_RETURN_IF_ERROR(TryKeys(database, command, keys, some));
+    absl::Status rest = Commit(database, {&command, 1}, some);
+    if (!absl::IsInvalidArgument(rest)) return rest;  // otherwise the tables have changed meanwhile
   }
-  if (!refusal.of_rows.empty()) {
-    absl::Status rest = Commit(database, {&command, 1}, refusal);
-    if (!absl::IsInvalidArgument(rest)) return rest;
-  }
-  refusal.of_command = StorableText(error);
-  return Commit(database, {&command, 1}, refusal);
+  return Commit(database, {&command, 1}, all);
 }
 
-absl::StatusOr<std::string> Writer::TryRows(Connection& database, Command events) {
-  if (model_.translator.tables().empty()) return std::string();
-  absl::Status status = Execute(database, model_.checkpoints.ReplaceStamp(checkpoint_, checkpoint_), {}, {&events, 1},
-                                Translator::Scope::kStateRows);
-  // Otherwise a deferred constraint may need the projection's statements.
-  if (status.ok() && !model_.translator.has_own_statements()) status = database.Script("SET CONSTRAINTS ALL IMMEDIATE");
-  model_.translator.Reset();
-  DAYBOOK_RETURN_IF_ERROR(database.Rollback());
-  if (absl::IsInvalidArgument(status)) return kRowRefused + StorableText(At(events, status));
-  DAYBOOK_RETURN_IF_ERROR(status);
-  return std::string();
-}
-
-std::vector<ParkedReference> Writer::HeldBack(Command command, const Refusal& refusal,
-                                              const StringMap<Hold>& added) const {
-  std::vector<ParkedReference> held;
-  bool is_whole = !refusal.of_command.empty();
-  if (parked_.empty() && !is_whole && refusal.of_rows.empty()) return held;
+absl::Status Writer::TryKeys(Connection& database, Command command, std::span<const std::string> keys,
+                             Refusals& refusals) {
+  std::vector<store::EventView> events;
+  Command last;  // of these keys
   for (const store::EventView& event : command) {
     if (!model_.translator.Reads(event)) continue;
     const std::string key = model_.translator.ParkingKey(event);
-    std::string why = refusal.of_rows.contains(key) ? refusal.of_rows.at(key) : refusal.of_command;
-    const StringMap<Hold>& holds = parked_keys_.contains(key) ? parked_keys_ : added;
-    if (const auto hold = holds.find(key); hold != holds.end()) {
-      why = kWaitsForEarlier;
-      is_whole = is_whole || hold->second == Hold::kWholeCommands;
-    }
+    const bool is_tried = std::ranges::count(keys, key) > 0;
+    if (is_tried) last = {&event, 1};
+    if (is_tried || !refusals.contains(key)) events.push_back(event);
+  }
+  const Command tried = events;
+  absl::Status status = Execute(database, model_.checkpoints.ReplaceStamp(checkpoint_, checkpoint_), {}, {&tried, 1},
+                                Translator::Scope::kAll);
+  if (status.ok()) status = database.Script("SET CONSTRAINTS ALL IMMEDIATE");
+  model_.translator.Reset();
+  DAYBOOK_RETURN_IF_ERROR(database.Rollback());
+  if (status.ok()) {
+    for (const std::string& key : keys) refusals.erase(key);
+  }
+  if (!absl::IsInvalidArgument(status)) return status;
+  if (keys.size() > 1) {
+    DAYBOOK_RETURN_IF_ERROR(TryKeys(database, command, keys.first(keys.size() / 2), refusals));
+    return TryKeys(database, command, keys.subspan(keys.size() / 2), refusals);
+  }
+  if (!last.empty()) refusals[keys.front()] = StorableText(At(last, status));
+  return absl::OkStatus();
+}
+
+std::vector<ParkedReference> Writer::HeldBack(Command command, const Refusals& refusals) const {
+  std::vector<ParkedReference> held;
+  if (parked_.empty() && refusals.empty()) return held;
+  for (const store::EventView& event : command) {
+    if (!model_.translator.Reads(event)) continue;
+    const std::string key = model_.translator.ParkingKey(event);
+    if (!parked_keys_.contains(key) && !refusals.contains(key)) continue;
+    const std::string why = parked_keys_.contains(key) ? kWaitsForEarlier : refusals.at(key);
     held.push_back({{partition_, event.position}, command.front().position, std::string(event.stream), key, {}, why});
   }
-  if (!is_whole) std::erase_if(held, [](const ParkedReference& event) { return event.why.empty(); });
   if (held.empty()) return held;
   const auto metadata = codec::DecodeEnvelope(command.front().envelope);
   for (ParkedReference& event : held) {
-    if (event.why.empty()) event.why = kWaitsForEarlier;
     if (metadata.ok()) event.recorded_at = metadata->recorded_at;
   }
   // A consistency token names the command's last event, even if that belongs to another aggregate.
@@ -147,14 +151,13 @@ std::vector<ParkedReference> Writer::HeldBack(Command command, const Refusal& re
   return held;
 }
 
-absl::Status Writer::Commit(Connection& database, std::span<const Command> commands, const Refusal& refusal) {
+absl::Status Writer::Commit(Connection& database, std::span<const Command> commands, const Refusals& refusals) {
   std::vector<Command> applied;
   std::deque<std::vector<store::EventView>> rests;  // of the commands that are parked in part
   std::vector<ParkedReference> added;
-  StringMap<Hold> added_keys;
   std::vector<Statement> bookkeeping;
   for (const Command command : commands) {
-    std::vector<ParkedReference> held = HeldBack(command, refusal, added_keys);
+    std::vector<ParkedReference> held = HeldBack(command, refusals);
     if (held.empty()) {
       applied.push_back(command);
       continue;
@@ -169,7 +172,6 @@ absl::Status Writer::Commit(Connection& database, std::span<const Command> comma
       if (event.key.empty())
         return absl::FailedPreconditionError(event.why + ". Its ParkingKey is empty, so it cannot be parked");
       bookkeeping.push_back(model_.checkpoints.Park(event));
-      added_keys.emplace(event.key, HoldOf(event));
       added.push_back(std::move(event));
     }
   }
@@ -184,21 +186,35 @@ absl::Status Writer::Commit(Connection& database, std::span<const Command> comma
   next.log_end = log().DurableWatermark();
   next.error.clear();
   if (!added.empty()) next.parked_stamp = Checkpoints::NewStamp();
-  DAYBOOK_RETURN_IF_ERROR(
-      Transact(database, model_.checkpoints.Replace(checkpoint_, next), std::move(bookkeeping), applied));
+  DAYBOOK_RETURN_IF_ERROR(Transact(database, model_.checkpoints.Replace(checkpoint_, next), std::move(bookkeeping),
+                                   applied, RowOrder::kBeforeStatements));
   checkpoint_ = std::move(next);
+  for (const ParkedReference& event : added) parked_keys_.insert(event.key);
   std::ranges::move(added, std::back_inserter(parked_));
-  parked_keys_.merge(added_keys);
   return absl::OkStatus();
 }
 
 absl::Status Writer::Transact(Connection& database, Statement guard, std::vector<Statement> bookkeeping,
-                              std::span<const Command> commands) {
+                              std::span<const Command> commands, RowOrder order) {
   DAYBOOK_RETURN_IF_ERROR(CheckSweeps(database, commands));
-  absl::Status status =
-      database.Finish(Execute(database, std::move(guard), std::move(bookkeeping), commands, Translator::Scope::kAll));
+  const auto scope = order == RowOrder::kLast ? Translator::Scope::kStatements : Translator::Scope::kAll;
+  absl::Status status = Execute(database, std::move(guard), std::move(bookkeeping), commands, scope);
+  if (status.ok() && order == RowOrder::kLast) status = WriteRowsLast(database, commands);
+  status = database.Finish(status);
   if (!status.ok()) model_.translator.Reset();
   return status;
+}
+
+// Any use of a table leaves a lock, also through a view, a function or a foreign key.
+absl::Status Writer::WriteRowsLast(Connection& database, std::span<const Command> commands) {
+  constexpr char kSelect[] = R"(
+      SELECT FROM pg_locks JOIN pg_class c ON c.oid = relation JOIN pg_attribute ON attrelid = relation
+      WHERE pid = pg_backend_pid() AND relnamespace = to_regnamespace($1) AND attname = 'daybook_state')";
+  DAYBOOK_ASSIGN_OR_RETURN(const Result used, database.Query(kSelect, Quote(model_.schema)));
+  if (used.rows() > 0) return absl::InvalidArgumentError("a statement needs a state row that is refused");
+  absl::Status sent = model_.translator.Translate(database, partition_, commands, Translator::Scope::kStateRows);
+  DAYBOOK_RETURN_IF_ERROR(database.Sync().status());
+  return sent;
 }
 
 absl::Status Writer::Execute(Connection& database, Statement guard, std::vector<Statement> bookkeeping,

@@ -43,8 +43,7 @@ struct ModelContext {
 //   1. Each transaction compares and sets the checkpoint. So any number of processes may believe that they lead, and a
 //      commit whose response was lost is never repeated.
 //   2. An event never overtakes a parked event of its key.
-//   3. A refused state row holds back only the events of its key. In all other cases, a command is applied or parked as
-//      a whole, because the projection's statements may rely on that.
+//   3. A refused event holds back only its own key. The other parts of its command are applied.
 class Writer {
  public:
   Writer(const ModelContext& model, PartitionId partition) : model_(model), partition_(partition) {}
@@ -64,61 +63,62 @@ class Writer {
   // As ProjectionRunner::Release. It adds to `out`.
   absl::Status Release(Connection& database, projection::Unpark how, const std::optional<std::string>& key,
                        projection::Unparked& out);
+  // Retries all parked events. It does not split the commands that release 0.4.0 has parked as a whole, because that
+  // would close the tables to its instances.
+  absl::Status RetryAtStart(Connection& database);
 
  private:
   static constexpr char kWaitsForEarlier[] = "it was parked behind an earlier command; retry it after that one";
 
-  static constexpr char kRowRefused[] = "the state's row is refused: ";  // starts the reason
-
-  enum class Hold : std::uint8_t { kOwnEvents, kWholeCommands };
-  // Why a command fails. It is empty before the first attempt.
-  struct Refusal {
-    std::string of_command;
-    StringMap<std::string> of_rows;  // by key
-  };
-  // The parked events of one command that are released together.
+  using Refusals = StringMap<std::string>;  // why a command's events fail, by key
+  enum class RowOrder : std::uint8_t { kBeforeStatements, kLast };
+  // The parked events of one command and one key.
   using Unit = std::vector<ParkedReference>;
 
-  store::EventStore& log() const { return model_.engine.partitions()[partition_.value()]->store(); }
+  store::EventStore& log() const;
   // Executes `guard`, `bookkeeping` and the commands' statements. It commits only if `guard` returns a row.
   absl::Status Transact(Connection& database, Statement guard, std::vector<Statement> bookkeeping,
-                        std::span<const Command> commands);
+                        std::span<const Command> commands, RowOrder order);
   // Like Transact, but it leaves the transaction open.
   absl::Status Execute(Connection& database, Statement guard, std::vector<Statement> bookkeeping,
                        std::span<const Command> commands, Translator::Scope scope);
   absl::Status CheckSweeps(Connection& database, std::span<const Command> commands);
+  // Fails if the open transaction has used a state table, which then lacked these rows.
+  absl::Status WriteRowsLast(Connection& database, std::span<const Command> commands);
   // Parks what is refused or has to wait, and applies the rest.
-  absl::Status Commit(Connection& database, std::span<const Command> commands, const Refusal& refusal);
+  absl::Status Commit(Connection& database, std::span<const Command> commands, const Refusals& refusals);
   absl::Status Park(Connection& database, Command command, const absl::Status& error);
-  // Returns why the state rows of these events are refused, or "". It changes nothing.
-  absl::StatusOr<std::string> TryRows(Connection& database, Command events);
-  // Returns the command's events that cannot be applied. `added` has the keys that the batch has parked so far.
-  std::vector<ParkedReference> HeldBack(Command command, const Refusal& refusal, const StringMap<Hold>& added) const;
-  Hold HoldOf(const ParkedReference& oldest) const;
+  // Removes from `refusals` those of `keys` that can be applied together with the keys that are not in it. It stores
+  // the reasons of the others there, and changes nothing in the database.
+  absl::Status TryKeys(Connection& database, Command command, std::span<const std::string> keys, Refusals& refusals);
+  // Returns the command's events that cannot be applied.
+  std::vector<ParkedReference> HeldBack(Command command, const Refusals& refusals) const;
   std::uint64_t CountEvents(std::span<const Command> commands) const;
   absl::Status At(Command command, const absl::Status& error) const;
   void IndexParked();
 
   // These are in writer_release.cc. A parked command is identified by its first position.
   std::vector<Unit> Units() const;
-  // Returns the commands and streams of the erasing events that only wait for others.
-  absl::StatusOr<std::set<std::pair<Position, std::string>>> WaitingErasures() const;
+  // Returns the commands and streams of the parked erasing events.
+  absl::StatusOr<std::set<std::pair<Position, std::string>>> ParkedErasures() const;
   absl::Status RetryAll(Connection& database, const std::vector<Unit>& units);
-  // Leaves out the units that share a key with `stuck`, and adds the keys of those that stay parked.
-  absl::Status Retry(Connection& database, std::span<const Unit> units, StringSet& stuck);
+  // Applies one key's units up to the first that is refused, and returns their number.
+  absl::StatusOr<std::size_t> Retry(Connection& database, std::span<const Unit> units);
   // Applies all units in one transaction, or none. If a single one is refused, it stores the reason.
   absl::Status Apply(Connection& database, std::span<const Unit> units);
   // The units are dropped if nothing is applied.
-  absl::Status Unpark(Connection& database, std::span<const Unit> units, std::span<const Command> applied);
+  absl::Status Unpark(Connection& database, std::span<const Unit> units, std::span<const Command> applied,
+                      RowOrder order = RowOrder::kBeforeStatements);
   absl::Status Explain(Connection& database, const Unit& unit, Command events, const absl::Status& error);
   // Replaces the parked events of some commands.
-  absl::Status Repark(Connection& database, const std::map<Position, Unit>& commands, std::span<const Command> applied);
+  absl::Status Repark(Connection& database, const std::map<Position, Unit>& commands, std::span<const Command> applied,
+                      RowOrder order = RowOrder::kBeforeStatements);
 
   const ModelContext& model_;
   const PartitionId partition_;
   Checkpoint checkpoint_;
   std::vector<ParkedReference> parked_;  // by position
-  StringMap<Hold> parked_keys_;
+  StringSet parked_keys_;
   std::optional<Position> resumed_end_;  // the end of the log at the first write after NoteResumed
 };
 

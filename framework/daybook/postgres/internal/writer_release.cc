@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <deque>
 #include <map>
-#include <numeric>
 #include <set>
 
 #include "absl/cleanup/cleanup.h"
@@ -51,18 +50,6 @@ bool IsRefusal(const absl::Status& status) {
   return absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);
 }
 
-void AddKeys(std::span<const ParkedReference> events, StringSet& keys) {
-  for (const ParkedReference& event : events) keys.insert(event.key);
-}
-
-bool HasAnyKey(std::span<const ParkedReference> events, const StringSet& keys) {
-  return std::ranges::any_of(events, [&](const ParkedReference& event) { return keys.contains(event.key); });
-}
-
-bool HasKey(std::span<const ParkedReference> events, const std::string& key) {
-  return std::ranges::find(events, key, &ParkedReference::key) != events.end();
-}
-
 }  // namespace
 
 absl::Status VisitCommand(store::EventStore& log, Position first,
@@ -84,27 +71,19 @@ absl::Status Writer::Release(Connection& database, projection::Unpark how, const
                              projection::Unparked& out) {
   const absl::Cleanup index = [this] { IndexParked(); };
   std::set<std::pair<Position, std::string>> erasures;
-  if (how == projection::Unpark::kDrop) {
-    DAYBOOK_ASSIGN_OR_RETURN(erasures, WaitingErasures());
+  if (how != projection::Unpark::kRetry) {
+    DAYBOOK_ASSIGN_OR_RETURN(erasures, ParkedErasures());
   }
   std::vector<Unit> dropped;
   std::vector<Unit> retried;
   StringSet seen;
-  StringSet kept;
   for (Unit& unit : Units()) {
-    projection::internal::ParkedCommand command;
-    for (const ParkedReference& event : unit) {
-      if (seen.insert(event.key).second && event.why != kWaitsForEarlier) command.has_failed = true;
-      if (erasures.contains({event.command, event.stream})) command.erases = true;
-    }
-    const bool is_meant = !key || HasKey(unit, *key);
-    if (is_meant && FateOf(command, how) == projection::internal::Fate::kDrop) {
-      dropped.push_back(std::move(unit));
-    } else if (is_meant && !HasAnyKey(unit, kept)) {
-      retried.push_back(std::move(unit));
-    } else {
-      AddKeys(unit, kept);
-    }
+    if (key && unit.front().key != *key) continue;
+    const auto erases = [&](const ParkedReference& event) { return erasures.contains({event.command, event.stream}); };
+    const projection::internal::ParkedCommand command = {
+        .has_failed = seen.insert(unit.front().key).second && unit.front().why != kWaitsForEarlier,
+        .erases = std::ranges::any_of(unit, erases)};
+    (FateOf(command, how) == projection::internal::Fate::kDrop ? dropped : retried).push_back(std::move(unit));
   }
   std::size_t before = parked_.size();
   if (!dropped.empty()) DAYBOOK_RETURN_IF_ERROR(Unpark(database, dropped, {}));
@@ -120,14 +99,39 @@ absl::Status Writer::Release(Connection& database, projection::Unpark how, const
   return absl::OkStatus();
 }
 
+absl::Status Writer::RetryAtStart(Connection& database) {
+  const absl::Cleanup index = [this] { IndexParked(); };
+  const std::vector<Unit> units = Units();
+  std::map<Position, std::vector<Unit>> commands;
+  for (const Unit& unit : units) commands[unit.front().command].push_back(unit);
+  StringSet seen;
+  const auto lacks_own_reason = [&](const Unit& unit) {
+    const ParkedReference& event = unit.front();
+    const auto has_same_reason = [&](const Unit& part) { return part.front().why == event.why; };
+    return seen.insert(event.key).second && std::ranges::count_if(commands[event.command], has_same_reason) > 1;
+  };
+  if (std::ranges::none_of(units, lacks_own_reason)) return RetryAll(database, units);
+  if (absl::Status all = Apply(database, units); !IsRefusal(all)) return all;
+  StringSet stuck;
+  for (const auto& [command, parts] : commands) {
+    if (std::ranges::none_of(parts, [&](const Unit& part) { return stuck.contains(part.front().key); })) {
+      absl::Status status = Apply(database, parts);
+      if (status.ok()) continue;
+      if (!IsRefusal(status)) return status;
+    }
+    for (const Unit& part : parts) stuck.insert(part.front().key);
+  }
+  return absl::OkStatus();
+}
+
 // Nearby commands share a cursor, because a seek is slow.
-absl::StatusOr<std::set<std::pair<Position, std::string>>> Writer::WaitingErasures() const {
+absl::StatusOr<std::set<std::pair<Position, std::string>>> Writer::ParkedErasures() const {
   constexpr std::uint64_t kSkippedMax = 1024;
   std::set<std::pair<Position, std::string>> erasing;
   std::unique_ptr<store::EventCursor> cursor;
   Position next;
   for (const ParkedReference& event : parked_) {
-    if (event.why != kWaitsForEarlier) continue;
+    if (!model_.sweeps.CanBeErased(event.stream)) continue;
     if (cursor == nullptr || next.Plus(kSkippedMax) < event.command) {
       next = event.command;
       cursor = log().ReadAll(next);
@@ -144,60 +148,49 @@ absl::StatusOr<std::set<std::pair<Position, std::string>>> Writer::WaitingErasur
 
 std::vector<Writer::Unit> Writer::Units() const {
   std::vector<Unit> units;
-  const auto binds = [this](const auto& event) { return parked_keys_.at(event.key) == Hold::kWholeCommands; };
   for (std::size_t next = 0; next < parked_.size();) {
     const auto command = EventsOfCommand(parked_, parked_[next].command);
     next += command.size();
-    const bool is_whole = std::ranges::any_of(command, binds);
     std::map<std::string, Unit> parts;
-    for (const ParkedReference& event : command) parts[is_whole ? "" : event.key].push_back(event);
+    for (const ParkedReference& event : command) parts[event.key].push_back(event);
     for (auto& [key, part] : parts) units.push_back(std::move(part));
   }
   return units;
 }
 
-// Units are tried together first, because a later one may have replaced a state that was refused. Those that no key
-// connects are then tried apart, so that a row that is still refused does not hide the correction of another.
+// Units are tried together first, because a later one may have replaced a state that was refused. Then each key is
+// tried alone, so that one that is still refused does not hide the correction of another. What remains is tried command
+// by command, because a constraint may span the parts.
 absl::Status Writer::RetryAll(Connection& database, const std::vector<Unit>& units) {
-  std::vector<std::size_t> parents(units.size());  // a union-find forest
-  std::iota(parents.begin(), parents.end(), 0);
-  const auto root_of = [&](std::size_t unit) {
-    while (parents[unit] != unit) unit = parents[unit] = parents[parents[unit]];
-    return unit;
-  };
-  StringMap<std::size_t> first_units;  // by key
-  for (std::size_t i = 0; i < units.size(); ++i) {
-    for (const ParkedReference& event : units[i])
-      parents[root_of(i)] = root_of(first_units.emplace(event.key, i).first->second);
-  }
-  std::map<std::size_t, std::vector<Unit>> groups;
-  for (std::size_t i = 0; i < units.size(); ++i) groups[root_of(i)].push_back(units[i]);
-  if (groups.size() > 1) {  // a constraint may span their rows
-    if (absl::Status all = Apply(database, units); !IsRefusal(all)) return all;
+  std::map<std::string, std::vector<Unit>> by_key;
+  for (const Unit& unit : units) by_key[unit.front().key].push_back(unit);
+  if (by_key.size() <= 1) return Retry(database, units).status();
+  if (absl::Status all = Apply(database, units); !IsRefusal(all)) return all;
+  std::map<Position, std::vector<Unit>> by_command;
+  for (const auto& [key, own] : by_key) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t applied, Retry(database, own));
+    for (const Unit& unit : std::span(own).subspan(applied)) by_command[unit.front().command].push_back(unit);
   }
   StringSet stuck;
-  for (const auto& [root, group] : groups) DAYBOOK_RETURN_IF_ERROR(Retry(database, group, stuck));
+  for (auto& [command, parts] : by_command) {
+    std::erase_if(parts, [&](const Unit& unit) { return stuck.contains(unit.front().key); });
+    absl::Status status = parts.empty() ? absl::OkStatus() : Apply(database, parts);
+    if (status.ok()) continue;
+    if (!IsRefusal(status)) return status;
+    for (const Unit& unit : parts) stuck.insert(unit.front().key);
+  }
   return absl::OkStatus();
 }
 
-absl::Status Writer::Retry(Connection& database, std::span<const Unit> units, StringSet& stuck) {
-  // A unit that waits must hold back only those after it, so each run of ready units comes before the next one.
-  const auto waits = [&](const Unit& unit) { return HasAnyKey(unit, stuck); };
-  while (!units.empty()) {
-    const std::span<const Unit> ready(units.begin(), std::ranges::find_if(units, waits));
-    const absl::Status status =
-        ready.empty() ? absl::FailedPreconditionError(kWaitsForEarlier) : Apply(database, ready);
-    if (!IsRefusal(status)) {
-      DAYBOOK_RETURN_IF_ERROR(status);
-    } else if (ready.size() > 1) {
-      DAYBOOK_RETURN_IF_ERROR(Retry(database, ready.first(ready.size() / 2), stuck));
-      DAYBOOK_RETURN_IF_ERROR(Retry(database, ready.subspan(ready.size() / 2), stuck));
-    } else {
-      AddKeys(units.front(), stuck);
-    }
-    units = units.subspan(std::max<std::size_t>(ready.size(), 1));
-  }
-  return absl::OkStatus();
+absl::StatusOr<std::size_t> Writer::Retry(Connection& database, std::span<const Unit> units) {
+  const absl::Status status = units.empty() ? absl::OkStatus() : Apply(database, units);
+  if (status.ok()) return units.size();
+  if (!IsRefusal(status)) return status;
+  const std::size_t half = units.size() / 2;
+  DAYBOOK_ASSIGN_OR_RETURN(const std::size_t first, Retry(database, units.first(half)));
+  if (half == 0 || first < half) return first;
+  DAYBOOK_ASSIGN_OR_RETURN(const std::size_t second, Retry(database, units.subspan(half)));
+  return first + second;
 }
 
 absl::Status Writer::Apply(Connection& database, std::span<const Unit> units) {
@@ -223,40 +216,40 @@ absl::Status Writer::Apply(Connection& database, std::span<const Unit> units) {
   }
   const std::vector<Command> commands = copies.commands();
   absl::Status status = Unpark(database, units, commands);
+  // A statement makes the translator write the row first, although a later command may correct it.
+  const bool has_both = model_.translator.has_own_statements() && !model_.translator.tables().empty();
+  if (absl::IsInvalidArgument(status) && has_both && commands.size() > 1)
+    status = Unpark(database, units, commands, RowOrder::kLast);
   if (IsRefusal(status) && units.size() == 1)
     DAYBOOK_RETURN_IF_ERROR(Explain(database, units.front(), commands.front(), status));
   return status;
 }
 
-absl::Status Writer::Unpark(Connection& database, std::span<const Unit> units, std::span<const Command> applied) {
+absl::Status Writer::Unpark(Connection& database, std::span<const Unit> units, std::span<const Command> applied,
+                            RowOrder order) {
   std::map<Position, Unit> commands;
   for (const Unit& unit : units) {
     const auto all = EventsOfCommand(parked_, unit.front().command);
     Unit& rest = commands.try_emplace(unit.front().command, all.begin(), all.end()).first->second;
-    std::erase_if(rest, [&](const ParkedReference& event) { return HasKey(unit, event.key); });
+    std::erase_if(rest, [&](const ParkedReference& event) { return event.key == unit.front().key; });
     if (!rest.empty()) rest.back().place = all.back().place;  // the command's token still has to wait
   }
-  return Repark(database, commands, applied);
+  return Repark(database, commands, applied, order);
 }
 
 absl::Status Writer::Explain(Connection& database, const Unit& unit, Command events, const absl::Status& error) {
-  std::string why;
-  const auto has_same_key = [&](const ParkedReference& event) { return event.key == unit.front().key; };
-  if (absl::IsInvalidArgument(error) && std::ranges::all_of(unit, has_same_key)) {
-    DAYBOOK_ASSIGN_OR_RETURN(why, TryRows(database, events));
-  }
-  if (why.empty()) why = StorableText(At(events, error));
+  const std::string why = StorableText(At(events, error));
   if (unit.front().why == why) return absl::OkStatus();
   const auto all = EventsOfCommand(parked_, unit.front().command);
   Unit explained(all.begin(), all.end());
   for (ParkedReference& event : explained) {
-    if (HasKey(unit, event.key)) event.why = why;
+    if (event.key == unit.front().key) event.why = why;
   }
   return Repark(database, {{unit.front().command, explained}}, {});
 }
 
 absl::Status Writer::Repark(Connection& database, const std::map<Position, Unit>& commands,
-                            std::span<const Command> applied) {
+                            std::span<const Command> applied, RowOrder order) {
   std::vector<Statement> changes;
   std::size_t removed = 0;
   for (const auto& [command, events] : commands) {
@@ -271,7 +264,7 @@ absl::Status Writer::Repark(Connection& database, const std::map<Position, Unit>
   next.parked_stamp = Checkpoints::NewStamp();
   if (!applied.empty()) next.events += removed;
   DAYBOOK_RETURN_IF_ERROR(
-      Transact(database, model_.checkpoints.ReplaceStamp(checkpoint_, next), std::move(changes), applied));
+      Transact(database, model_.checkpoints.ReplaceStamp(checkpoint_, next), std::move(changes), applied, order));
   checkpoint_ = std::move(next);
   std::erase_if(parked_, [&](const ParkedReference& event) { return commands.contains(event.command); });
   for (const auto& [command, events] : commands) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -113,6 +114,9 @@ class ExternalModel {
   virtual absl::Status RebuildWrong(const std::string& /*category*/, const std::string& /*program*/) {
     return absl::OkStatus();
   }
+  // Calls `sample` with each category whose states it stores, unless the rows record that this build has sampled them.
+  // A restore of the database removes that record. It does not block if there is nothing to do.
+  virtual absl::Status SampleOnce(absl::FunctionRef<absl::Status(const std::string&)> sample) = 0;
 
   // These are the methods of ProjectionRunner, with effect on all instances.
   virtual void Release(Unpark how, std::optional<std::string> key, UnparkedHandler done) = 0;

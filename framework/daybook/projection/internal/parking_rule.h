@@ -18,10 +18,9 @@ enum class Fate : std::uint8_t { kRetry, kDrop };
 
 // The caller retries a key's commands in order, up to the first that fails again.
 constexpr Fate FateOf(ParkedCommand command, Unpark how) {
-  if (how == Unpark::kRetry) return Fate::kRetry;
-  if (command.has_failed) return Fate::kDrop;
-  // Without its erasing event, a row would keep personal values.
-  return how == Unpark::kSkip || command.erases ? Fate::kRetry : Fate::kDrop;
+  // Without its erasing event, a row would keep personal values, and the erasure would count as finished.
+  if (how == Unpark::kRetry || command.erases) return Fate::kRetry;
+  return how == Unpark::kSkip && !command.has_failed ? Fate::kRetry : Fate::kDrop;
 }
 
 }  // namespace daybook::projection::internal

@@ -97,6 +97,7 @@ class Rebuilds {
   absl::Status CheckNoSpareTable() const ABSL_LOCKS_EXCLUDED(mu_);
 
   // The remaining methods are for the runner.
+  ProjectionRunner::Impl& runner() const { return runner_; }
   void Add(Worker& worker);
   // Starts the model's worker, and the rebuild that it needs or has begun.
   absl::Status Start(std::string_view model) ABSL_LOCKS_EXCLUDED(control_mu_, mu_);

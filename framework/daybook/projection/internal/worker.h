@@ -77,6 +77,7 @@ class Worker {
 
   // Before Run.
   void SetIndex(const RowIndex& index) { row_index_.Define(index); }
+  void AddErasingType(const std::string& old_type) { old_erasing_types_.insert(old_type); }
 
   // Returns after Cancel, or when the projection stops for good, which the board then knows.
   void Run(std::size_t log, const Settings& settings);
@@ -208,6 +209,7 @@ class Worker {
 
   const std::size_t index_;
   const std::unique_ptr<ProjectionBody> body_;
+  StringSet old_erasing_types_;
   store::KeyValue& models_;
   store::TableId table_;
   const std::shared_ptr<ServedTables> tables_ = std::make_shared<ServedTables>();

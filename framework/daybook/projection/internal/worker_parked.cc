@@ -7,7 +7,9 @@
 #include "daybook/base/status.h"
 #include "daybook/codec/internal/personal_data.h"
 #include "daybook/projection/internal/packed_position.h"
+#include "daybook/projection/internal/parked_erasures.h"
 #include "daybook/projection/internal/parking_rule.h"
+#include "daybook/projection/internal/projector_impl.h"
 #include "daybook/projection/internal/worker.h"
 
 namespace daybook::projection::internal {
@@ -20,14 +22,22 @@ absl::Status NothingParked(std::string_view name, const std::optional<std::strin
                     "NOTHING_PARKED");
 }
 
-// A type without a descriptor was renamed, perhaps to one that erases.
-bool MayErase(const ParkedEvent& parked) {
-  const auto* const type =
-      google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(std::string(parked.event.type));
-  return type == nullptr || codec::internal::IsErasing(*type);
+// Only an engine declares the old types. One without a descriptor was renamed, perhaps to one that erases.
+bool MayErase(std::string_view name, ParkedCommand command) {
+  const auto* const type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(std::string(name));
+  return type == nullptr ? !command.has_failed : codec::internal::IsErasing(*type);
 }
 
 }  // namespace
+
+void DeclareErasingType(ProjectionRunner& runner, const std::string& type) {
+  for (const auto& worker : Rebuilds::Of(runner).runner().workers) worker->AddErasingType(type);
+}
+
+bool IsParkedInVersion(const ProjectionRunner& runner, std::string_view version, std::string_view stream_key) {
+  const ParkedEvents* const parked = Rebuilds::Of(runner).runner().ParkedOf(version);
+  return parked != nullptr && parked->HasStreamKey(stream_key);
+}
 
 void Worker::Release(Unpark how, std::optional<std::string> key, UnparkedHandler done) {
   absl::Status refusal =
@@ -110,7 +120,9 @@ absl::StatusOr<Unparked> Worker::ReleaseAll(Unpark how, const std::optional<std:
 absl::Status Worker::ReleaseKey(Unpark how, const std::string& key, Unparked& out) {
   for (ParkedCommand command = {.has_failed = true};; command.has_failed = false) {
     DAYBOOK_ASSIGN_OR_RETURN(const std::deque<ParkedEvent> events, parked_.OldestCommand(key, models_, table_));
-    command.erases = std::ranges::any_of(events, MayErase);
+    command.erases = std::ranges::any_of(events, [&](const ParkedEvent& parked) {
+      return old_erasing_types_.contains(parked.event.type) || MayErase(parked.event.type, command);
+    });
     const Unpark step = FateOf(command, how) == Fate::kRetry ? Unpark::kRetry : Unpark::kDrop;
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, ReleaseCommand(step, key, out));
     if (!more) break;

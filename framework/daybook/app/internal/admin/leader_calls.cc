@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
@@ -123,7 +124,7 @@ absl::Status LeaderCalls::CheckLeads(const Partitions& partitions) const {
     if (partition.value() >= engine_.partitions().size() || engine_.partitions()[partition.value()]->term() == 0) {
       return LeaderUnavailable(partition, "its last known leader does not lead it now");
     }
-    const store::MovableLog* const log = store::MovableLog::Of(engine_.partitions()[partition.value()]->store());
+    const store::MovableLog* const log = store::MovableLog::Of(EngineCore::Of(engine_).raw_log(partition));
     if (log != nullptr && !log->has_settled_readers()) {
       return LeaderUnavailable(partition, "a to-do list of its leader is being built, or has stopped");
     }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/seal.h"
 #include "daybook/base/log.h"
@@ -29,7 +30,7 @@ class NewCursorSecret final : public runtime::InputProgress {
 
 absl::StatusOr<std::string> CursorSecretOf(Engine& engine) {
   if (!engine.cursor_secret().empty()) return engine.cursor_secret();
-  store::EventStore& log = engine.partitions().front()->store();
+  store::EventStore& log = EngineCore::Of(engine).raw_log(PartitionId());
   DAYBOOK_ASSIGN_OR_RETURN(std::optional<std::string> secret, log.FindInputPosition(kCursorSecretSource));
   if (!secret) return absl::UnavailableError("This list cannot be paged until the service accepts writes. Try again.");
   return *std::move(secret);

@@ -51,6 +51,7 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   for (const AggregatePart& one : parts.aggregates) processes_->UpcastWith(one.category, one.upcasters);
   for (const auto& add : parts.processes) DAYBOOK_RETURN_IF_ERROR(add(*processes_));
   for (const auto& prepare : parts.before_processes) DAYBOOK_RETURN_IF_ERROR(prepare(engine));
+  RegisterReaders(engine);
   DAYBOOK_RETURN_IF_ERROR(backend_->Prepare(parts, options));
   if (options.prepare_erasure) DAYBOOK_RETURN_IF_ERROR(options.prepare_erasure(engine));
   models_->Start();

@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/internal/engine/log_backend.h"
+#include "daybook/app/internal/engine/log_readers.h"
 #include "daybook/app/internal/engine/model_gates.h"
 
 namespace daybook::projection::internal {
@@ -51,6 +52,11 @@ class EngineCore {
   PeerChannel* peers() const;
   // Tells which leaders write each external read model. It is null outside a cluster.
   const projection::internal::ExternalWriters* writers() const;
+  std::vector<LogReader>& readers() { return readers_; }
+  // Return a partition's log, or all of them as one, with the erased values that await their sweep. A caller must
+  // not serve those, and needs a LogReader if it follows the log. tests/repo/lint/raw_log.py lists the callers.
+  store::EventStore& raw_log(PartitionId partition) { return partitions_[partition.value()]->store(); }
+  store::EventStore& raw_log() { return partition_->store(); }
 
   // Engine forwards to the following methods, and documents them.
   runtime::Partition& partition() { return *partition_; }
@@ -103,6 +109,7 @@ class EngineCore {
   bus::CommandRouter router_;
   std::unique_ptr<projection::ProjectionRunner> models_;
   std::unique_ptr<process::ProcessRunner> processes_;
+  std::vector<LogReader> readers_;
   ModelGates gates_{*backend_};
   std::vector<std::shared_ptr<void>> watches_;  // they report the progress of processes_
   std::unique_ptr<LateChecks> late_checks_;

@@ -6,6 +6,8 @@
 #include "absl/strings/str_join.h"
 #include "daybook/app/internal/startup/model_rebuilds.h"
 #include "daybook/app/internal/upgrade/fold_sample.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/external_model.h"
@@ -36,18 +38,22 @@ absl::Status FoldWatch::Check(const std::stop_token& stop) {
     all.Update(checked);
   }
   DAYBOOK_RETURN_IF_ERROR(all);
-  DAYBOOK_RETURN_IF_ERROR((FoldRecord{program_, record_.corrected_by}.Write(engine_.directory().path)));
+  DAYBOOK_RETURN_IF_ERROR((FoldRecord{false, program_, record_.corrected_by}.Write(engine_.directory().path)));
   record_.sampled_by = program_;
+  record_.is_unversioned = false;
   return absl::OkStatus();
 }
 
 absl::Status FoldWatch::CheckAggregate(const AggregatePart& aggregate, const std::stop_token& stop) {
-  const auto corrected = record_.corrected_by.find(aggregate.category);
-  if (corrected == record_.corrected_by.end() || corrected->second != program_) {
-    DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, FindDifference(aggregate, stop));
-    if (difference.empty()) return absl::OkStatus();
-    DAYBOOK_RETURN_IF_ERROR(Correct(aggregate.category, difference));
+  const auto is_corrected = [&] {
+    const auto corrected = record_.corrected_by.find(aggregate.category);
+    return corrected != record_.corrected_by.end() && corrected->second == program_;
+  };
+  if (!is_corrected() || record_.is_unversioned) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, FindDifference(aggregate, engine_.models().Names(), stop));
+    if (!difference.empty()) DAYBOOK_RETURN_IF_ERROR(Correct(aggregate.category, difference));
   }
+  if (!is_corrected()) return absl::OkStatus();
   absl::Status all;
   for (const std::string& model : engine_.models().Names()) {
     if (auto* const external = engine_.models().External(model))
@@ -56,13 +62,44 @@ absl::Status FoldWatch::CheckAggregate(const AggregatePart& aggregate, const std
   return all;
 }
 
+void FoldWatch::WatchExternalModels(const std::stop_token& stop) {
+  constexpr int kPausePerWork = 10;  // a costly sample that keeps failing is repeated less often
+  std::vector<std::string> models = engine_.models().Names();
+  std::erase_if(models, [this](const std::string& model) { return engine_.models().External(model) == nullptr; });
+  absl::Duration work;
+  absl::Duration warn_at;
+  while (!models.empty() && !daybook::internal::WaitForStop(stop, absl::Seconds(1) + kPausePerWork * work)) {
+    const absl::Duration begun = MonotonicNow();
+    absl::Status all;
+    for (const std::string& model : models) {
+      if (auto* const external = engine_.models().External(model))
+        all.Update(external->SampleOnce([&](const std::string& one) { return CheckExternal(model, one, stop); }));
+    }
+    work = all.ok() ? absl::ZeroDuration() : MonotonicNow() - begun;
+    if (all.ok() || stop.stop_requested() || begun < warn_at) continue;
+    warn_at = begun + absl::Minutes(10);
+    Log(LogLevel::kWarning, "an external read model is not sampled yet; retrying", {{"error", all.ToString()}});
+  }
+}
+
+absl::Status FoldWatch::CheckExternal(const std::string& model, const std::string& category,
+                                      const std::stop_token& stop) {
+  const AggregatePart& aggregate = *std::ranges::find(engine_.aggregates(), category, &AggregatePart::category);
+  if (engine_.commander(category).ops() == nullptr || aggregate.fold.instance_state != nullptr) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, FindDifference(aggregate, {model}, stop));
+  auto* const external = engine_.models().External(model);
+  return difference.empty() || external == nullptr ? absl::OkStatus() : external->RebuildWrong(category, program_);
+}
+
 absl::StatusOr<std::string> FoldWatch::FindDifference(const AggregatePart& aggregate,
+                                                      const std::vector<std::string>& models,
                                                       const std::stop_token& stop) const {
   FoldSample sample = {aggregate, *engine_.commander(aggregate.category).ops(), {}};
   for (PartitionId one; one.value() < engine_.partitions().size(); one = one.Next())
     sample.logs.push_back(&engine_.log(one));
+  sample.takes_all = record_.is_unversioned && aggregate.fold_version != 0;
   sample.skips = [this](const StreamId& stream) { return !engine_.CheckStream(stream).ok(); };
-  for (const std::string& model : engine_.models().Names()) {
+  for (const std::string& model : models) {
     const auto* const external = engine_.models().External(model);
     if (external == nullptr && std::ranges::count(unchecked_.at(aggregate.category), model) == 0) continue;
     const auto differs = [&, external, model](const StreamId& stream, const projection::internal::Refold& refold) {

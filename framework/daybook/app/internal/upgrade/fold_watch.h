@@ -19,7 +19,7 @@ namespace daybook::app::internal {
 // Takes a FoldSample of each aggregate when a new program runs on a data directory. A difference is handled like a
 // raised kFoldVersion, at most once per program.
 //
-// Thread safety: Check from one thread at a time, and report() from any. The engine outlives it.
+// Thread safety: one thread at a time; report() from any. The engine outlives it.
 class FoldWatch {
  public:
   // Applies the recorded corrections, so create it before any state is loaded. `program` identifies the build.
@@ -27,12 +27,16 @@ class FoldWatch {
 
   // Call it again after an error. It skips what it has finished.
   absl::Status Check(const std::stop_token& stop);
+  // Samples the external models again whenever they ask for it, until the stop. Call it once Check has succeeded.
+  void WatchExternalModels(const std::stop_token& stop);
   // Describes the differences for an operator; "" if there were none.
   std::string report() const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
   absl::Status CheckAggregate(const AggregatePart& aggregate, const std::stop_token& stop);
-  absl::StatusOr<std::string> FindDifference(const AggregatePart& aggregate, const std::stop_token& stop) const;
+  absl::StatusOr<std::string> FindDifference(const AggregatePart& aggregate, const std::vector<std::string>& models,
+                                             const std::stop_token& stop) const;
+  absl::Status CheckExternal(const std::string& model, const std::string& category, const std::stop_token& stop);
   absl::Status Correct(const std::string& category, const std::string& difference) ABSL_LOCKS_EXCLUDED(mu_);
 
   Engine& engine_;

@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "daybook/app/internal/engine/engine_core.h"
+#include "daybook/app/internal/engine/log_readers.h"
 #include "daybook/app/internal/upgrade/upgrade_check.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/backoff.h"
@@ -15,6 +17,13 @@ namespace daybook::app::internal {
 
 LateChecks::LateChecks(const ServiceParts& parts, Engine& engine, std::shared_ptr<PlacementGuard> placement)
     : placement_(std::move(placement)) {
+  if (placement_ != nullptr) {  // a sweep would miss the other branches of a split stream
+    const LogReader::Progress progress = [guard = placement_](const ErasingEvent& event) {
+      const absl::Status placed = guard->CheckStream(event.stream);
+      return placed.ok() ? placed : absl::UnavailableError(placed.message());
+    };
+    EngineCore::Of(engine).readers().push_back({"placement check", [progress] { return progress; }});
+  }
   if (!engine.directory().path.empty() && !engine.has_external_events()) folds_.emplace(parts, engine, ProgramId());
 }
 
@@ -26,7 +35,7 @@ void LateChecks::Start() {
     while (true) {
       const absl::Duration begun = MonotonicNow();
       const absl::Status checked = Check(stop);
-      if (checked.ok()) return;
+      if (checked.ok()) break;
       if (MonotonicNow() >= warn_at) {
         warn_at += absl::Minutes(10);
         Log(LogLevel::kWarning, "the program is not fully compared with its data yet; retrying",
@@ -35,6 +44,7 @@ void LateChecks::Start() {
       // A costly attempt is repeated less often.
       if (daybook::internal::WaitForStop(stop, backoff.Next() + (MonotonicNow() - begun))) return;
     }
+    if (folds_) folds_->WatchExternalModels(stop);
   });
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/status.h"
@@ -117,8 +118,8 @@ absl::Status ResumedModels::CheckAll(const std::vector<ErasureNote>& erasures) {
 absl::Status ResumedModels::RebuildAffected(const ErasureNote& erasure) {
   const StreamId stream = StreamId::Parse(erasure.stream()).value_or(StreamId());
   std::vector<Position> personal;  // the events that lose values
-  DAYBOOK_RETURN_IF_ERROR(VisitStream(engine_.partitions()[erasure.partition()]->store(), stream,
-                                      Revision(erasure.revision() - 1), [&](const store::EventView& event) {
+  DAYBOOK_RETURN_IF_ERROR(VisitStream(app::internal::EngineCore::Of(engine_).raw_log(PlaceOf(erasure).partition),
+                                      stream, Revision(erasure.revision() - 1), [&](const store::EventView& event) {
                                         if (rules_.IsPersonal(event.type)) personal.push_back(event.position);
                                         return absl::OkStatus();
                                       }));

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/model_marks.h"
 
@@ -18,7 +19,7 @@ std::string CategoryOf(const std::string& stream) { return stream.substr(0, stre
 
 absl::Status LostErasures::Add(const StreamId& stream, std::int64_t erased_at_us) {
   DAYBOOK_ASSIGN_OR_RETURN(const PartitionId partition, engine_.partition().PartitionOf(stream));
-  DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, engine_.partition().store().Head(stream));
+  DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, app::internal::EngineCore::Of(engine_).raw_log().Head(stream));
   const absl::MutexLock lock(&mu_);
   if (streams_.contains(stream.text())) return absl::OkStatus();
   Exposures found;

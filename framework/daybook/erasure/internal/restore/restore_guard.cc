@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
@@ -95,7 +96,8 @@ absl::StatusOr<std::vector<RegisterEntry>> RestoreGuard::ReadOrCreate(bool is_re
 
 absl::StatusOr<Presence> RestoreGuard::PresenceOf(const RegisterEntry& entry) const {
   const StreamId stream = StreamId::Parse(entry.stream).value_or(StreamId());
-  const auto events = engine_.partition().store().ReadStream(stream, Revision(), store::Direction::kBackwards);
+  const auto events =
+      app::internal::EngineCore::Of(engine_).raw_log().ReadStream(stream, Revision(), store::Direction::kBackwards);
   for (Presence so_far = Presence::kAbsent;; so_far = Presence::kRecreated) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, events->Next());
     if (!has_event) return so_far;

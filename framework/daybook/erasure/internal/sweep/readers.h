@@ -1,26 +1,23 @@
 #ifndef DAYBOOK_ERASURE_INTERNAL_SWEEP_READERS_H_
 #define DAYBOOK_ERASURE_INTERNAL_SWEEP_READERS_H_
 
-#include <cstdint>
-#include <map>
-#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
+#include "daybook/app/internal/engine/log_readers.h"
 #include "daybook/erasure/internal/erasure_list.h"
 #include "daybook/erasure/internal/peers/resumed_models.h"
 
 namespace daybook::erasure::internal {
 
-// How far this instance's readers of the log had come at one moment.
+// How far this instance's registered readers of the log had come at one moment.
 // Thread safety: one thread at a time, after the host has started.
 class Readers {
  public:
   // `resumed` is null without --copies.
-  Readers(app::Engine& engine, app::Host& host, const ResumedModels* resumed)
-      : engine_(engine), models_(engine.models()), host_(host), resumed_(resumed) {}
+  Readers(app::Engine& engine, app::Host& host, const ResumedModels* resumed);
 
   // Also makes the read models durable, so that none can need the original events again after a crash.
   absl::Status Refresh();
@@ -29,15 +26,11 @@ class Readers {
   absl::Status CheckAll(const ErasureNote& erasure) const;
 
  private:
-  absl::Status ReadInputs(const std::string& todo_list);
-
   app::Engine& engine_;
-  projection::ProjectionRunner& models_;
-  app::Host& host_;
   const ResumedModels* const resumed_;
-  absl::Status settled_;  // an error while a to-do list adapts to a replica that has come or gone
-  std::vector<projection::ProjectionStatus> statuses_;
-  std::map<std::string, std::uint64_t> inputs_;  // by stream: the first revision that a process has yet to handle
+  std::vector<app::internal::LogReader> readers_;
+  std::vector<app::internal::LogReader::Progress> progress_;  // by reader; empty where it is unknown
+  std::vector<projection::ProjectionStatus> models_;
 };
 
 }  // namespace daybook::erasure::internal

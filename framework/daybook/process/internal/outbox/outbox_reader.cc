@@ -1,7 +1,5 @@
 #include "daybook/process/internal/outbox/outbox_reader.h"
 
-#include <google/protobuf/descriptor.h>
-
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
@@ -10,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/erasing_types.h"
 #include "daybook/codec/envelope.h"
-#include "daybook/codec/internal/personal_data.h"
 
 namespace daybook::process::internal {
 namespace {
@@ -160,9 +158,8 @@ absl::Status OutboxReader::Resume(const std::string& key, HeldEvent& next, News&
 OutboxReader::TypeFacts& OutboxReader::FactsOf(std::string_view type) {
   if (const auto known = types_.find(type); known != types_.end()) return known->second;
   const std::string name(type);
-  const auto* const descriptor = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(name);
   return types_[name] = {.may_be_input = std::ranges::count(setup_.code.ignored_types, name) == 0,
-                         .erases = descriptor != nullptr && codec::internal::IsErasing(*descriptor)};
+                         .erases = bus::internal::ErasingTypes().Has(type, setup_.upcasters)};
 }
 
 absl::Status OutboxReader::Read(const store::EventView& event, News& batch) {

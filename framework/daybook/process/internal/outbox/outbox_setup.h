@@ -15,6 +15,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/bus/command_router.h"
+#include "daybook/codec/upcasters.h"
 #include "daybook/process/internal/outbox/outbox_process.h"
 #include "daybook/process/internal/runner/call_desk.h"
 #include "daybook/process/internal/runner/failure_report.h"
@@ -43,6 +44,7 @@ struct OutboxSetup {
   const ProcessRunner::Withholding is_withheld;
   // Logs that the work of the event at a place has failed, and shows it to operators until the handle is released.
   const std::function<void(HeldWork::Handle&, const LogPlace&, const ProcessFailure&, const absl::Status&)> hold;
+  codec::Upcasters upcasters = {};  // of the source; constant once a lane exists
 
   // The work that all lanes have in memory.
   std::atomic<std::uint64_t> open_calls = 0;

@@ -67,7 +67,9 @@ absl::Status ProcessRunner::AddOutbox(const internal::OutboxCode& code) {
   };
   DAYBOOK_RETURN_IF_ERROR(AddKind(code.category, std::string(kTodoListPrefix) + code.category, Calls::kTaken,
                                   {.has_local_inputs = true}, take));
-  return impl_->AttachOutbox(*impl_->kinds.back(), code);
+  DAYBOOK_RETURN_IF_ERROR(impl_->AttachOutbox(*impl_->kinds.back(), code));
+  if (upcasters_.contains(code.source)) impl_->kinds.back()->outbox->upcasters = upcasters_.at(code.source);
+  return absl::OkStatus();
 }
 
 absl::Status ProcessRunner::Impl::AttachOutbox(Kind& kind, const internal::OutboxCode& code) {

@@ -9,6 +9,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -44,14 +45,15 @@ class ServedLog {
   // For query services of earlier releases, which know only one partition.
   std::optional<std::string> Timelines() const {
     if (engine_.partitions().size() > 1 || !Usable().ok()) return std::nullopt;
-    const auto timelines = store::internal::ReadTimelines(engine_.partitions().front()->store());
+    const auto timelines =
+        store::internal::ReadTimelines(app::internal::EngineCore::Of(engine_).raw_log(PartitionId()));
     return timelines.ok() ? std::optional(timelines->ToString()) : std::nullopt;
   }
 
   // The pointer owns nothing: the engine outlives the server.
   std::shared_ptr<store::EventStore> Replica(PartitionId partition) const {
     if (!Usable().ok()) return nullptr;
-    return {std::shared_ptr<void>(), &engine_.partitions()[partition.value()]->store()};
+    return {std::shared_ptr<void>(), &app::internal::EngineCore::Of(engine_).raw_log(partition)};
   }
 
   void Describe(v1::CommandSide& side) {

@@ -240,10 +240,10 @@ absl::Status Import::CheckPlacement() const {
 // They remember positions.
 absl::Status Import::CheckProcesses() const {
   if (process_.empty() || keeps_positions_ || split_) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("the log has events of the process manager ", process_,
-                   ", which remembers their positions: begin again with a new topic and --partitions=", logs_.size(),
-                   " or a multiple of it"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the log has events of the process manager ", process_,
+      ", which remembers their positions: begin again with a new topic or directory, and --partitions=", logs_.size(),
+      " or a multiple of it"));
 }
 
 // Events from before their aggregate had TagsOf get their tags when a single instance starts.

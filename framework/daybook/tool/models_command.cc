@@ -34,7 +34,7 @@ or a backup; without it, 127.0.0.1:9091.
   daybook models 127.0.0.1:9091 parked payees.v1            the events that it could not apply, by key
   daybook models 127.0.0.1:9091 retry payees.v1 payee/7     apply the parked events of a key again, in order
   daybook models 127.0.0.1:9091 skip payees.v1 payee/7      drop the command that fails, and apply the later ones
-  daybook models 127.0.0.1:9091 drop payees.v1 payee/7      drop all parked events of a key: the model never shows them
+  daybook models 127.0.0.1:9091 drop payees.v1 payee/7      drop the parked events of a key for good, except erasures
   daybook models 127.0.0.1:9091 retry payees.v1 --all       retry all keys; --all also works with skip and drop
 
 A new version of a read model (App::Replaces) is built next to the old one:

@@ -199,8 +199,8 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
     out << boost::json::serialize(
                boost::json::object{{"taken_at", source->taken_at()},
                                    {"sound", faults == 0 && history.conflicts.empty() && splits.empty()},
-                                   {"split_streams", JsonOf(splits)},
                                    {"conflicts", std::move(conflicts)},
+                                   {"split_streams", JsonOf(splits)},
                                    {"damaged_files", std::move(damaged)},
                                    {"logs_elsewhere", boost::json::value_from(source->logs_elsewhere())},
                                    {"stores", std::move(stores)}})

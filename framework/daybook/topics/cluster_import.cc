@@ -40,7 +40,7 @@ absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, cons
     return absl::InvalidArgumentError(
         "--cluster_import: the directory is also --data_dir. Name a new --data_dir, for the cluster's first instance");
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const auto logs, internal::ImportSource::Open(import.from));
+  DAYBOOK_ASSIGN_OR_RETURN(auto logs, internal::ImportSource::Open(import.from));
   const std::vector<const store::RocksEventReader*>& from = logs.readers;
   internal::JournalRequest request = {.topic = import.journal,
                                       .data_dir = settings.data_dir,
@@ -63,6 +63,7 @@ absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, cons
   const auto open_copies = [&]() -> absl::StatusOr<std::vector<store::EventStore*>> {
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, bus));
     DAYBOOK_ASSIGN_OR_RETURN(opened, OpenCopies(settings, plan.partitions));
+    DAYBOOK_RETURN_IF_ERROR(logs.PassOnRequirements(*opened.front()));
     std::vector<store::EventStore*> copies;
     for (const auto& copy : opened) copies.push_back(copy.get());
     return copies;

@@ -13,7 +13,7 @@ from tests.system.random.deployment import tool_problem
 from tests.system.random.file_mistakes import FileMistakes
 from tests.system.random.kafka_mistakes import KafkaMistakes
 from tests.system.random.liveness import CANARIES, Liveness
-from tests.system.random.node import DAMAGE, Node
+from tests.system.random.node import DAMAGE, PROGRAM, Node, second_build
 from tests.system.random.plan import KAFKA_MISTAKES, MISTAKES, RELEASES, WRONG_FILES, Round
 from tests.system.random.report import DETECTION_S, PROGRESS_S, SESSION_S, Abort
 from tests.system.random.servers import DATABASE
@@ -204,7 +204,7 @@ class Operator:
         """Rule 9: a release works on the stored data, or refuses to start. The operator then rolls it back."""
         def install(features: str, node: Node) -> None:
             node.environment["RANDOM_FEATURES"] = features
-            node.forget_build()
+            node.program = PROGRAM if features == old else second_build()
             if change == "forgotten_fold":  # the sample covers neither handwritten rows nor query services
                 for model in ["books.v1"] + ["wallets.v1"] * (node in deployment.queries):
                     tool_problem("models", node.data_dir, "rebuild", model)

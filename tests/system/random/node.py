@@ -1,11 +1,13 @@
 """One process of the service, under a supervisor that restarts it and polls its readiness probe."""
 
 import contextlib
+import functools
 import json
 import os
 import pathlib
 import shutil
 import signal
+import struct
 import subprocess
 import threading
 import time
@@ -23,9 +25,22 @@ PROBE = "/readyz?exclude=follows"  # as in the Helm chart
 DAMAGE = b"a damaged sector"
 
 
+@functools.cache
+def second_build() -> pathlib.Path:
+    """Returns a copy of the program with another build id."""
+    content = bytearray(PROGRAM.read_bytes())
+    note = struct.pack("=I", 3) + b"GNU\0"  # NT_GNU_BUILD_ID, which the id follows
+    content[content.index(note) + len(note)] ^= 0xff
+    copy = PROGRAM.with_suffix(f".{threading.get_native_id()}")
+    copy.write_bytes(content)
+    copy.chmod(0o755)
+    return copy.replace(PROGRAM.with_suffix(".second"))
+
+
 class Node:
     def __init__(self, data_dir: pathlib.Path, ports: list[int], report: Report) -> None:
         self.name = data_dir.name
+        self.program = PROGRAM
         self.data_dir = data_dir
         self.log = data_dir.with_suffix(".log")
         self.ports = {edge: ports.pop() for edge in ("http", "grpc", "admin", "writes", "cluster")}
@@ -143,8 +158,8 @@ class Node:
         machine = {"LD_PRELOAD": "./librandom_machine.so", "RANDOM_MACHINE": str(self.machine.file),
                    "RANDOM_DISK": f"{self.data_dir}/"}
         with log.open("ab") as output:
-            return subprocess.Popen([PROGRAM, f"--data_dir={self.data_dir}", *settings], stdout=output, stderr=output,
-                                    cwd=PROGRAM.parent, env=os.environ | machine | self.environment)
+            return subprocess.Popen([self.program, f"--data_dir={self.data_dir}", *settings], stdout=output,
+                                    stderr=output, cwd=PROGRAM.parent, env=os.environ | machine | self.environment)
 
     def _supervise(self) -> None:
         start_at = 0.0

@@ -54,7 +54,7 @@ IMPLIED = {
     "kafka": ("topics", "cluster", "copies"), "query_service": ("queries",), "calls": ("outbox", "saga"),
     "repairs": ("cluster", "quick_moves"),
 }
-# These come last. All releases are one build, so a restored directory would not notice this one.
+# These come last. After a restore, reads could see the old fold again until the next sample.
 LAST = ("forgotten_fold",)
 # A brief fault heals before the service has reacted. A long one outlasts the framework's fixed timeouts.
 DURATIONS = {"brief": 8, "checked": 11, "long": 1}

@@ -410,7 +410,7 @@ TEST_F(VersioningTest, TheDataOfASagaIsComparedAndTheSagaMayBeRemoved) {
   using process::From;
   ASSERT_EQ(Open(AppOf<OldContact>().Process<process::Saga<Welcome<pb::WithFax>>, From::kBeginning, OldContact>()), "");
   ASSERT_TRUE(Reaches(StreamId("welcome", "a/1")));
-  EXPECT_EQ(Open(AppOf<OldContact>()), "");
+  EXPECT_EQ(Open(AppOf<OldContact>(), {"welcome"}), "");  // its run still has work
   EXPECT_THAT(Open(AppOf<OldContact>().Process<process::Saga<Welcome<pb::Swapped>>, From::kBeginning, OldContact>()),
               HasSubstr("WithFax.email is renumbered"));
 }

@@ -7,10 +7,26 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/internal/erasing_types.h"
 #include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/store/internal/split_streams.h"
 
 namespace daybook::cluster::internal {
+namespace {
+
+absl::Status WarnOfErasure(const store::RocksEventReader& log, const std::string& stream) {
+  bus::internal::ErasingTypes types;
+  const auto events =
+      log.ReadStream(StreamId::Parse(stream).value_or(StreamId()), Revision(1), store::Direction::kForwards);
+  return store::internal::ForEachEvent(*events, [&](const store::EventView& event) {
+    if (!types.Has(event.type, {})) return true;
+    Log(LogLevel::kWarning, "a branch that is left out has an erasure: repeat it after the start",
+        {{"stream", stream}});
+    return false;
+  });
+}
+
+}  // namespace
 
 absl::StatusOr<bool> HasStream(const store::RocksEventReader& log, const StreamId& stream) {
   return log.ReadStream(stream, Revision(1), store::Direction::kForwards)->Next();
@@ -24,7 +40,8 @@ absl::StatusOr<BranchChoice> BranchChoice::Make(const std::vector<const store::R
   for (const auto& [stream, chosen] : kept) {
     const auto split = splits.find(stream);
     if (split == splits.end())
-      return absl::FailedPreconditionError(stream + " is not split. Remove it from the file of --keep_branches");
+      return absl::FailedPreconditionError(
+          stream + " in the file of --keep_branches is no split stream. Write the names as daybook verify prints them");
     if (!split->second.contains(chosen)) {
       return absl::FailedPreconditionError(store::internal::DescribeSplit(*split) +
                                            ". Name one of these partitions in the file of --keep_branches");
@@ -35,7 +52,12 @@ absl::StatusOr<BranchChoice> BranchChoice::Make(const std::vector<const store::R
   }
   for (std::size_t i = 0; i < logs.size() && !choice.empty(); ++i)
     DAYBOOK_RETURN_IF_ERROR(choice.LeaveOutOutboxes(*logs[i], i));
-  for (const auto& [stream, chosen] : kept) choice.left_out_.erase({stream, chosen});
+  for (const auto& [stream, chosen] : kept) {
+    if (!choice.LeavesOut(stream, chosen)) continue;
+    return absl::FailedPreconditionError(stream +
+                                         " must keep the same branch as its aggregate, or timers would be lost or "
+                                         "repeated. Remove its line from the file of --keep_branches");
+  }
   for (const auto& split : splits) {
     const auto is_kept = [&](const auto& branch) { return !choice.LeavesOut(split.first, branch.first); };
     if (std::ranges::count_if(split.second, is_kept) <= 1) continue;
@@ -44,9 +66,10 @@ absl::StatusOr<BranchChoice> BranchChoice::Make(const std::vector<const store::R
         ". List all split streams with daybook verify. Then pass --keep_branches=FILE, with a line STREAM "
         "PARTITION for each");
   }
-  for (const auto& [stream, log] : choice.left_out_) {
-    Log(LogLevel::kWarning, "this branch stays only in the source",
-        {{"stream", stream}, {"partition", static_cast<std::int64_t>(log)}});
+  for (const auto& [stream, log] : choice.left_out_) DAYBOOK_RETURN_IF_ERROR(WarnOfErasure(*logs[log], stream));
+  if (!choice.empty()) {
+    Log(LogLevel::kInfo, "some branches stay only in the source",
+        {{"branches", static_cast<std::int64_t>(choice.left_out_.size())}});
   }
   return choice;
 }

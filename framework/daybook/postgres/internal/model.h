@@ -132,6 +132,9 @@ class Model final : public projection::internal::ExternalModel {
   std::atomic<std::int64_t> advanced_at_ms_ = 0;  // monotonic: when Run last wrote a batch, or found no work
   WriterWatch watch_;
 
+  // Only the sampling thread uses it. HasOtherState keeps it for the next stream, and SampleOnce closes it.
+  mutable std::optional<Connection> sample_database_;
+
   // Only Run's thread uses these.
   SweepCheck sweeps_{options_.definition, engine_.aggregates()};
   FoldRecord record_;

@@ -33,11 +33,15 @@ absl::StatusOr<bool> Model::HasOtherState(const StreamId& stream, const projecti
   const Rows rows = rows_;
   if (table == nullptr || rows == Rows::kUnused) return false;
   if (rows == Rows::kUnchecked) return absl::UnavailableError("the tables have not been compared with the log yet");
-  DAYBOOK_ASSIGN_OR_RETURN(Connection database,
-                           Connection::OpenBriefly(options_.database, {kCheckName}, kCheckSilenceMax));
+  if (!sample_database_) {
+    DAYBOOK_ASSIGN_OR_RETURN(sample_database_,
+                             Connection::OpenBriefly(options_.database, {kCheckName}, kCheckSilenceMax));
+  }
+  Connection database = *std::exchange(sample_database_, std::nullopt);
   DAYBOOK_RETURN_IF_ERROR(BeginRead(database));
   absl::StatusOr<bool> differs = table->HasOtherState(database, stream.key(), refold);
   DAYBOOK_RETURN_IF_ERROR(database.Rollback());  // or else a pooler discards its connection
+  sample_database_ = std::move(database);
   return differs;
 }
 
@@ -60,10 +64,11 @@ absl::Status Model::RebuildWrong(const std::string& category, const std::string&
 }
 
 absl::Status Model::SampleOnce(absl::FunctionRef<absl::Status(const std::string&)> sample) {
+  sample_database_.reset();
   if (!needs_sample_ || rows_ != Rows::kComparable || translator_->tables().empty()) return absl::OkStatus();
   const auto connect = [this] { return Connection::OpenBriefly(options_.database, {kCheckName}, kCheckSilenceMax); };
   FoldRecord record;
-  {  // the sample opens connections of its own
+  {  // the sample opens a connection of its own
     DAYBOOK_ASSIGN_OR_RETURN(Connection database, connect());
     DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, schema_));
     DAYBOOK_ASSIGN_OR_RETURN(record, FoldRecord::Read(database, schema));
@@ -72,6 +77,7 @@ absl::Status Model::SampleOnce(absl::FunctionRef<absl::Status(const std::string&
   }
   for (const StateTable* const table : translator_->tables())
     DAYBOOK_RETURN_IF_ERROR(sample(table->aggregate().category));
+  sample_database_.reset();
   if (rows_ != Rows::kComparable) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(Connection database, connect());
   return record.FinishSample(database);

@@ -47,7 +47,7 @@ struct StoredService {
       ASSERT_EQ(store::internal::ResumeHistory(data, claimed), absl::OkStatus());
     }
     for (std::uint32_t i = 0; i < partitions; ++i) {
-      for (int n = 0; n < events; ++n) Append(claimed[i]);
+      for (int n = 0; n < events; ++n) Append(claimed[i], i);
       SetModel("payees.v1", i, store::internal::MarkAt(*logs[i], logs[i]->DurableWatermark()).value().value());
     }
     if (!is_replica) {
@@ -55,11 +55,12 @@ struct StoredService {
     }
   }
 
-  void Append(const store::internal::ClaimedLog& log) const {
+  void Append(const store::internal::ClaimedLog& log, std::uint32_t partition = 0) const {
     const std::string envelope = UuidSource::System().New(Clock::System().Now()).ToString();
     store::Batch batch;
     batch.epoch = log.epoch;
-    batch.appends.push_back({StreamId("payee", "a"), store::ExpectedRevision::Any(), {{"t.T", envelope, "x"}}});
+    const StreamId stream("payee", std::string(partition + 1, 'a'));
+    batch.appends.push_back({stream, store::ExpectedRevision::Any(), {{"t.T", envelope, "x"}}});
     if (is_replica) batch.inputs.push_back({"daybook.journal", "an offset"});
     ASSERT_EQ(log.store->Append(batch).status(), absl::OkStatus());
   }

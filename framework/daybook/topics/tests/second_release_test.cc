@@ -14,6 +14,7 @@
 #include "daybook/app/app.h"
 #include "daybook/app/internal/upgrade/plan_upgrade.h"
 #include "daybook/app/verify.h"
+#include "daybook/base/hash.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/memory/memory_bus.h"
@@ -37,13 +38,15 @@ constexpr int kStocks = 12;
 
 // The variables stand for the code of a release.
 struct Stock : runtime::Account {
+  static constexpr int kFoldVersion = 1;
+  static inline int rare_bonus = 0;
   static inline bool is_grouped = false;
   static inline int factor = 1;
 
   static std::string PlacementOf(std::string_view key) { return std::string(is_grouped ? "all" : key); }
   using Account::Evolve;
   static void Evolve(State& state, const pb::Deposited& event) {
-    state.set_balance(state.balance() + factor * event.amount());
+    state.set_balance(state.balance() + factor * event.amount() + (event.note() == "rare" ? rare_bonus : 0));
   }
 };
 
@@ -66,6 +69,7 @@ class SecondReleaseTest : public ::testing::Test {
   void SetUp() override {
     Stock::is_grouped = false;
     Stock::factor = 1;
+    Stock::rare_bonus = 0;
     app_.Add<Stock>({.snapshots = runtime::SnapshotPolicy::EveryEvents(2)}).Project<Stocks, Stock>();
     settings_.data_dir = directory_.path() + "/old";
     ASSERT_EQ(Start(), absl::OkStatus());
@@ -203,6 +207,32 @@ TEST_F(SecondReleaseTest, AForgottenFoldVersionIsCorrected) {
   }
   engine_.reset();
   EXPECT_THAT(Plan(), ::testing::Not(HasSubstr("snapshots")));
+}
+
+TEST_F(SecondReleaseTest, EveryRowIsComparedAfterAReleaseThatIgnoredTheVersion) {
+  ASSERT_EQ(Start(), absl::OkStatus());
+  int rare = kStocks;  // the sample takes the lowest hashes
+  const auto hash = [](int stock) { return Hash64(absl::StrCat("account/", stock)); };
+  for (int i = kStocks; i < 80; ++i) {
+    ASSERT_TRUE(Do(i, runtime::Open()).ok() && Do(i, runtime::Deposit(1)).ok());
+    if (hash(i) > hash(rare)) rare = i;
+  }
+  ASSERT_TRUE(Do(rare, runtime::Deposit(1, "rare")).ok());
+  ASSERT_TRUE(testing::Eventually([&] { return RowOf(rare) == 2; }));
+  engine_.reset();
+  Stock::rare_bonus = 5;
+  EXPECT_THAT(Plan(), HasSubstr("rebuild nothing"));
+  std::ofstream(settings_.data_dir + "/obsolete-models").flush();  // as such a release leaves it
+  EXPECT_THAT(Plan(), HasSubstr(absl::StrCat("gives account/", rare)));
+  ASSERT_EQ(Start(), absl::OkStatus());
+  EXPECT_TRUE(testing::Eventually([&] { return RowOf(rare) == 7; }));
+}
+
+TEST_F(SecondReleaseTest, ARelocatedDirectoryStillRequiresItsErasureRegister) {
+  ASSERT_EQ(Start(), absl::OkStatus());
+  ASSERT_EQ(app::internal::RequireRegister("/register", engine_->log(PartitionId())), absl::OkStatus());
+  ASSERT_EQ(Relocate(""), absl::OkStatus());
+  EXPECT_EQ(app::internal::CheckBeforeImport(app_.parts(), settings_.data_dir, {}).value(), "/register");
 }
 
 TEST_F(SecondReleaseTest, ACorrectionReachesCachedStates) {

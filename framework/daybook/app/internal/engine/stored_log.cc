@@ -10,6 +10,7 @@
 #include "daybook/app/internal/api/sealed_cursor.h"
 #include "daybook/app/internal/startup/model_lineage.h"
 #include "daybook/app/internal/startup/schema_check.h"
+#include "daybook/app/internal/upgrade/fold_record.h"
 #include "daybook/app/internal/upgrade/upgrade_check.h"
 #include "daybook/app/internal/upgrade/waiting_work.h"
 #include "daybook/base/internal/wait.h"
@@ -56,6 +57,16 @@ absl::StatusOr<Position> AwaitEnd(store::EventStore& log, absl::Duration deadlin
   }
 }
 
+// With --copies, each replica opens and catches up on its own thread. What is late is checked in the background.
+void AwaitOwnReplicas(const std::vector<store::EventStore*>& logs) {
+  const auto is_opening = [](store::EventStore* log) {
+    return store::IsRemote(*log) && store::MovableLog::Of(*log)->is_on_disk();
+  };
+  const absl::Duration deadline = MonotonicNow() + kPeersWait;
+  while (std::ranges::any_of(logs, is_opening) && MonotonicNow() < deadline)
+    daybook::internal::Sleep(absl::Milliseconds(20));
+}
+
 void WarnOfUnenforcedErasures(const std::vector<AggregatePart>& aggregates) {
   for (const AggregatePart& aggregate : aggregates) {
     for (const EventPart& event : aggregate.events) {
@@ -76,7 +87,7 @@ absl::Status StoredLog::Open(ServiceParts& parts, const EngineOptions& options, 
   if (kind() == Kind::kLocal) DAYBOOK_RETURN_IF_ERROR(CheckProgram(parts, options));
   // Before the replicas catch up with events that this release may have written elsewhere.
   if (kind() == Kind::kReplicated) DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));
-  if (!options.log_only) RecordObsoleteModels(parts, *opened_.read_models, opened_.directory.path);
+  if (!options.log_only) RecordObsoleteModels(parts, *opened_.read_models, opened_.directory);
   DAYBOOK_ASSIGN_OR_RETURN(runtime::PartitionOptions each, OptionsOfEach(parts, options));
   DAYBOOK_ASSIGN_OR_RETURN(opened_.partition, StartPartitions(parts, options, std::move(each), history));
   DAYBOOK_RETURN_IF_ERROR(FollowTimelines(history));
@@ -119,10 +130,12 @@ absl::Status StoredLog::OpenLogs(Logs which, store::Durability durability, const
 
 absl::Status StoredLog::CheckProgram(const ServiceParts& parts, const EngineOptions& options) {
   const std::vector<std::string>& accepted = options.accept_schema_changes;
+  const std::string& path = opened_.directory.path;
+  if (!path.empty() && FoldRecord::Read(path).sampled_by != ProgramId()) AwaitOwnReplicas(logs());
   if (opened_.events.size() > 1)
     opened_.placement = std::make_shared<PlacementGuard>(parts.aggregates, logs(), accepted, ProgramId());
   store::KeyValue* const lists = options.log_only ? nullptr : opened_.read_models.get();
-  const UpgradeCheck check = {parts, opened_.directory.path, logs(), lists, accepted, opened_.placement.get()};
+  const UpgradeCheck check = {parts, path, logs(), lists, accepted, opened_.placement.get()};
   DAYBOOK_ASSIGN_OR_RETURN(const Findings findings, check.PlanLogs());
   DAYBOOK_RETURN_IF_ERROR(Enforce(findings));
   if (kind() != Kind::kReplicated) DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));

@@ -87,6 +87,9 @@ void ExposeStorage(Engine& engine, Host& host) {
   ExposeDataDirectory(engine.directory(), host.metrics());
   for (store::OpenStore& store : engine.stores()) host.AddStore(engine.directory().path, std::move(store));
   host.health().AddNote("upgrade", [&engine] { return EngineCore::Of(engine).late_checks().report(); });
+  if (const auto placement = EngineCore::Of(engine).backend().opened().placement) {
+    host.AddRestartCheck([placement] { return placement->refusal(); });  // a late refusal ends the process too
+  }
   host.AddStatus("data_dir", [&engine] { return ToJson(engine.directory()); });
   if (std::ranges::any_of(engine.stores(), &store::OpenStore::events)) AddUpcastPage(engine, host.pages());
 }

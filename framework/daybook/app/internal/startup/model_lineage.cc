@@ -4,6 +4,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/upgrade/fold_record.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -54,13 +55,19 @@ absl::Status CheckModelLineage(const ServiceParts& parts, store::KeyValue& read_
   return absl::OkStatus();
 }
 
-void RecordObsoleteModels(const ServiceParts& parts, store::KeyValue& read_models, const std::string& directory) {
+void RecordObsoleteModels(const ServiceParts& parts, store::KeyValue& read_models, const DataDirectory& opened) {
+  const std::string& directory = opened.path;
   const auto marks = projection::internal::ReadModelMarks(read_models);
   if (directory.empty() || !marks.ok()) return;
   std::set<std::string> obsolete;
   for (const projection::internal::ModelMark& model : *marks) obsolete.insert(model.model);
   for (const ModelPart& part : parts.models) {
     if (!part.is_wanted || part.is_wanted()) obsolete.erase(part.name);
+  }
+  if (std::ranges::any_of(parts.aggregates, [](const AggregatePart& one) { return one.fold_version != 0; })) {
+    const bool is_trusted = HasVersionMark(directory) || opened.is_new;
+    if (is_trusted || FoldRecord{true, "", FoldRecord::Read(directory).corrected_by}.Write(directory).ok())
+      obsolete.insert(kVersionMark);
   }
   const absl::Status written = store::internal::WriteObsoleteModels(directory, obsolete);
   if (!written.ok()) Log(LogLevel::kWarning, "obsolete read models were not recorded", {{"error", written.ToString()}});

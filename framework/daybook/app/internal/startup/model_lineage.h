@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "daybook/app/data_directory.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/store/event_store.h"
 #include "daybook/store/key_value.h"
@@ -19,9 +20,9 @@ absl::Status CheckModelLineage(const ServiceParts& parts, store::KeyValue& read_
                                const std::vector<std::unique_ptr<store::EventStore>>& logs,
                                const std::string& directory);
 
-// Records in `directory` which stored read models the service no longer has, so that `daybook verify` and `daybook
-// backup` do not compare them with the log either. A failure is logged.
-void RecordObsoleteModels(const ServiceParts& parts, store::KeyValue& read_models, const std::string& directory);
+// Records in the directory which stored read models the service no longer has, so that `daybook verify` and `daybook
+// backup` do not compare them with the log either. It also sets kVersionMark. A failure is logged.
+void RecordObsoleteModels(const ServiceParts& parts, store::KeyValue& read_models, const DataDirectory& opened);
 
 // Warns of each process manager that the settings disable although it has run on these logs, and returns their names.
 std::vector<std::string> WarnOfDisabledProcesses(const ServiceParts& parts, store::KeyValue& read_models,

@@ -72,6 +72,25 @@ absl::Status DropRequestedModels(const ServiceParts& parts, Engine& engine) {
   return absl::OkStatus();
 }
 
+// A query service cannot compare rows with the log, and releases without the record ignored kFoldVersion.
+absl::Status RebuildUnversionedRows(const ServiceParts& parts, store::KeyValue& read_models) {
+  const auto has_version = [&](const auto& folded) {
+    const auto aggregate = std::ranges::find(parts.aggregates, folded.first, &AggregatePart::category);
+    return aggregate != parts.aggregates.end() && aggregate->fold_version != 0;
+  };
+  for (const ModelPart& model : parts.models) {
+    if (!RunsEmbedded(model) || std::ranges::none_of(model.folded, has_version)) continue;
+    if (std::ranges::count(read_models.TableNames(), model.name) == 0) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const auto table, projection::internal::OpenLiveTable(read_models, model.name));
+    if (read_models.Get(table->id, projection::internal::kFoldsKey).value_or("").has_value()) continue;
+    if (!read_models.Get(table->id, projection::internal::kCheckpointKey).value_or(std::nullopt)) continue;
+    store::WriteBatch batch;
+    batch.Put(table->id, projection::internal::kRebuildKey, projection::internal::kRebuildRequested);
+    DAYBOOK_RETURN_IF_ERROR(read_models.Write(batch, store::Durability::kUnsynced));
+  }
+  return absl::OkStatus();
+}
+
 struct ModelPlan {
   Findings findings;
   std::vector<std::string> outdated;  // each names a model, and says why
@@ -132,6 +151,7 @@ absl::Status AddPlannedModels(const ServiceParts& parts, Engine& engine) {
   Rebuilds& rebuilds = Rebuilds::Of(engine.models());
   rebuilds.Forbid(engine.conflict());
   DAYBOOK_RETURN_IF_ERROR(DropRequestedModels(parts, engine));
+  if (engine.has_external_events()) DAYBOOK_RETURN_IF_ERROR(RebuildUnversionedRows(parts, engine.read_models()));
   DAYBOOK_ASSIGN_OR_RETURN(const ModelPlan plan, MakeModelPlan(parts, engine.read_models()));
   if (!plan.outdated.empty()) {
     const absl::Status obstacle = engine.conflict().ok() ? rebuilds.CheckFirstEvents() : engine.conflict();

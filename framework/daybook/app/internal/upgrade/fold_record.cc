@@ -15,6 +15,7 @@ FoldRecord FoldRecord::Read(const std::string& data_dir) {
   FoldRecord record;
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     const std::vector<std::string> words = absl::StrSplit(line, absl::MaxSplits(' ', 2));
+    if (line == "unversioned") record.is_unversioned = true;
     if (words.size() == 2 && words[0] == "sampled") record.sampled_by = words[1];
     if (words.size() == 3 && words[0] == "corrected") record.corrected_by[words[2]] = words[1];
   }
@@ -22,11 +23,16 @@ FoldRecord FoldRecord::Read(const std::string& data_dir) {
 }
 
 absl::Status FoldRecord::Write(const std::string& data_dir) const {
-  std::string text;
+  std::string text = is_unversioned ? "unversioned\n" : "";
   for (const auto& [category, program] : corrected_by)
     absl::StrAppend(&text, "corrected ", program, " ", category, "\n");
   return daybook::internal::ReplaceFile(data_dir + "/" + store::internal::kFoldsFile,
                                         absl::StrCat(text, "sampled ", sampled_by, "\n"));
+}
+
+bool HasVersionMark(const std::string& data_dir) {
+  const auto models = daybook::internal::ReadTextFile(data_dir + "/" + store::internal::kObsoleteModelsFile);
+  return models.value_or("").find(kVersionMark) != std::string::npos;
 }
 
 std::uint64_t FoldRecord::CorrectionOf(const std::string& category) const {

@@ -18,9 +18,14 @@ struct FoldRecord {
   // Returns the argument of AggregateOps::CorrectFold.
   std::uint64_t CorrectionOf(const std::string& category) const;
 
-  std::string sampled_by;                           // the program that has finished a sample
+  bool is_unversioned = false;  // a release that ignored kFoldVersion has written rows, which are not compared yet
+  std::string sampled_by;       // the program that has finished a sample
   std::map<std::string, std::string> corrected_by;  // by category, the last program that has found a difference
 };
+
+// A program with a kFoldVersion lists this name among the obsolete models. Release 0.4.0 removes it when it starts.
+inline constexpr char kVersionMark[] = "~folds";
+bool HasVersionMark(const std::string& data_dir);
 
 }  // namespace daybook::app::internal
 

@@ -107,25 +107,60 @@ std::string FindOtherState(const FoldSample& sample, const SampledStream& stream
   return "";
 }
 
+absl::StatusOr<std::string> CompareStreams(const FoldSample& sample, const SampledStreams& streams,
+                                           std::map<std::string, absl::Status>& unread, const std::stop_token& stop) {
+  std::uint64_t events_left = kSampleEventsMax;
+  for (const auto& [hash, stream] : streams) {
+    if (stop.stop_requested()) return absl::CancelledError("the service is stopping");
+    if (!sample.takes_all) {
+      const absl::StatusOr<store::StreamHead> head = stream.log->Head(stream.id);
+      NoteUnread(head.status(), unread[""]);
+      if (!head.ok() || head->revision.value() > std::min(events_left, kStreamEventsMax)) continue;
+      events_left -= head->revision.value();
+    }
+    const std::string place = FindOtherState(sample, stream, unread);
+    if (place.empty() || (sample.skips && sample.skips(stream.id))) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, HasErasure(sample, stream));  // last, to see an erasure in between
+    if (is_erased) continue;
+    return absl::StrCat("the snapshots and state rows of ", sample.aggregate.category, ": this program's Evolve gives ",
+                        stream.id.text(), " another state than ", place, " has",
+                        sample.takes_all ? "" : ", but kFoldVersion is unchanged. Raise it with each such change");
+  }
+  return "";
+}
+
+// It reads in pages, because an open cursor would hold up sweeps.
+absl::StatusOr<std::string> CompareWholeLog(const FoldSample& sample, store::EventStore& log,
+                                            std::map<std::string, absl::Status>& unread, const std::stop_token& stop) {
+  constexpr std::uint64_t kPageEvents = 10'000;
+  const std::string prefix = sample.aggregate.category + "/";
+  const Position end = log.DurableWatermark();
+  for (Position after; after < end; after = after.Plus(kPageEvents)) {
+    if (stop.stop_requested()) return absl::CancelledError("the service is stopping");
+    SampledStreams streams;
+    DAYBOOK_RETURN_IF_ERROR(
+        store::internal::ForEachEvent(*log.ReadAll(after.Next()), [&](const store::EventView& event) {
+          if (event.revision == Revision(1) && event.stream.starts_with(prefix))
+            streams[Hash64(event.stream)] = {StreamId::Parse(event.stream).value_or(StreamId()), &log};
+          return event.position < after.Plus(kPageEvents);
+        }));
+    DAYBOOK_ASSIGN_OR_RETURN(std::string difference, CompareStreams(sample, streams, unread, stop));
+    if (!difference.empty()) return difference;
+  }
+  return "";
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> FoldSample::FindDifference(const std::stop_token& stop) const {
   std::map<std::string, absl::Status> unread;  // by model; "" stands for the logs
-  std::uint64_t events_left = kSampleEventsMax;
-  for (const auto& [hash, stream] : ChooseStreams(*this, unread[""])) {
-    if (stop.stop_requested()) return absl::CancelledError("the service is stopping");
-    const absl::StatusOr<store::StreamHead> head = stream.log->Head(stream.id);
-    NoteUnread(head.status(), unread[""]);
-    if (!head.ok() || head->revision.value() > std::min(events_left, kStreamEventsMax)) continue;
-    events_left -= head->revision.value();
-    const std::string place = FindOtherState(*this, stream, unread);
-    if (place.empty() || (skips && skips(stream.id))) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, HasErasure(*this, stream));  // last, to see an erasure in between
-    if (is_erased) continue;
-    return absl::StrCat("the snapshots and state rows of ", aggregate.category, ": this program's Evolve gives ",
-                        stream.id.text(), " another state than ", place,
-                        " has, but kFoldVersion is unchanged. Raise it with each such change");
+  DAYBOOK_ASSIGN_OR_RETURN(std::string difference,
+                           CompareStreams(*this, ChooseStreams(*this, unread[""]), unread, stop));
+  for (store::EventStore* const log : logs) {
+    if (!takes_all || rows.empty() || !difference.empty()) break;
+    DAYBOOK_ASSIGN_OR_RETURN(difference, CompareWholeLog(*this, *log, unread, stop));
   }
+  if (!difference.empty()) return difference;
   for (const auto& [model, error] : unread) DAYBOOK_RETURN_IF_ERROR(error);
   return "";
 }

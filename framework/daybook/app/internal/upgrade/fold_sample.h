@@ -35,6 +35,7 @@ struct FoldSample {
   std::vector<store::EventStore*> logs;
   std::vector<Rows> rows = {};
   std::function<bool(const StreamId&)> skips = {};  // may be empty
+  bool takes_all = false;  // compare every stream, because the rows may be of another kFoldVersion
 };
 
 // Returns the names of the embedded read models that store the aggregate's states.

@@ -201,9 +201,11 @@ absl::Status PlacementGuard::CheckStream(const StreamId& stream) const {
   if (!has_strays_.load(std::memory_order_relaxed)) return absl::OkStatus();
   const absl::MutexLock lock(&mu_);
   if (!strays_.contains(stream.text())) return absl::OkStatus();
-  return WithReason(absl::DataLossError("This aggregate has events in the wrong partition. Nothing was written. "
-                                        "An operator has to relocate the data."),
-                    "STREAM_MISPLACED");
+  return WithReason(
+      absl::DataLossError(
+          stream.text() +
+          " has events in the wrong partition, so it cannot be used until an operator has relocated the data"),
+      "STREAM_MISPLACED");
 }
 
 }  // namespace daybook::app::internal

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <string_view>
 #include <system_error>
 #include <utility>
 
@@ -22,6 +23,7 @@
 #include "daybook/runtime/standing_partition.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/directory_check.h"
+#include "daybook/store/rocks/internal/log_rewrite.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 
@@ -29,6 +31,8 @@ namespace daybook::app::internal {
 namespace {
 
 using store::internal::DataLayout;
+
+constexpr char kRegisterNote[] = "erasure/register";  // docs/internals/formats/erasure.md
 
 // The open stores of a temporary copy of a directory.
 struct ScratchData {
@@ -92,7 +96,8 @@ absl::StatusOr<Findings> PlanEvents(const UpgradeCheck& check) {
   return findings;
 }
 
-absl::StatusOr<Findings> PlanFolds(const ServiceParts& parts, const ScratchData& data) {
+absl::StatusOr<Findings> PlanFolds(const ServiceParts& parts, const ScratchData& data,
+                                   const PlacementGuard& placement) {
   Findings findings;
   const FoldRecord record = FoldRecord::Read(*data.path);
   projection::ProjectionRunner runner(data.logs, *data.read_models, {});  // it never starts
@@ -103,6 +108,8 @@ absl::StatusOr<Findings> PlanFolds(const ServiceParts& parts, const ScratchData&
     if (ops == nullptr || aggregate.fold.instance_state != nullptr) continue;
     ops->CorrectFold(record.CorrectionOf(aggregate.category));
     FoldSample sample = {aggregate, *ops, data.logs};
+    sample.skips = [&](const StreamId& stream) { return !placement.CheckStream(stream).ok(); };
+    sample.takes_all = aggregate.fold_version != 0 && (record.is_unversioned || !HasVersionMark(*data.path));
     for (const std::string& model : ModelsFolding(parts, aggregate.category)) {
       sample.rows.push_back({model, [&, model](const StreamId& stream, const projection::internal::Refold& refold) {
                                return projection::internal::Rebuilds::Of(runner).HasOtherState(
@@ -139,13 +146,17 @@ absl::Status PrintUpgradePlan(const ServiceParts& parts, const std::vector<std::
                               settings.accept_schema_changes,
                               data.logs.size() > 1 ? &placement : nullptr};
   DAYBOOK_ASSIGN_OR_RETURN(Findings findings, PlanEvents(check));
+  if (settings.partitions > 1 && settings.partitions != data.logs.size()) {
+    findings.push_back({Finding::Action::kRefuse,
+                        absl::StrCat("the data needs --partitions=", data.logs.size(), ", not ", settings.partitions)});
+  }
   if (check.placement != nullptr && !placement.has_checked_all()) {
     return absl::DataLossError(absl::StrCat("a log of ", backup, " cannot be read. Check it with daybook verify"));
   }
   DAYBOOK_RETURN_IF_ERROR(
       AddFindings(PlanHandlers(parts, extensions, data.logs, *data.read_models, check.accepted), findings));
   DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanModels(parts, *data.read_models), findings));
-  DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanFolds(parts, data), findings));
+  DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanFolds(parts, data, placement), findings));
   for (const auto& extension : extensions) {
     if (auto* const planner = dynamic_cast<UpgradePlanner*>(extension.get()))
       DAYBOOK_RETURN_IF_ERROR(AddFindings(planner->PlanUpgrade(parts), findings));
@@ -165,12 +176,23 @@ absl::Status PrintUpgradePlan(const ServiceParts& parts, const std::vector<std::
   return absl::OkStatus();
 }
 
-absl::Status CheckBeforeImport(const ServiceParts& parts, const std::string& directory,
-                               const std::vector<std::string>& accepted) {
+absl::StatusOr<std::string> CheckBeforeImport(const ServiceParts& parts, const std::string& directory,
+                                              const std::vector<std::string>& accepted) {
   DAYBOOK_ASSIGN_OR_RETURN(const ScratchData data, OpenScratchData(directory));
   DAYBOOK_ASSIGN_OR_RETURN(const Findings findings,
                            PlanEvents({parts, *data.path, data.logs, data.read_models.get(), accepted}));
-  return Enforce(findings);
+  DAYBOOK_RETURN_IF_ERROR(Enforce(findings));
+  std::string path;
+  const absl::Status read = store::internal::ReadNotes(*data.logs.front(), kRegisterNote, [&](std::string_view note) {
+    path = note;
+    return false;
+  });
+  if (!absl::IsUnimplemented(read)) DAYBOOK_RETURN_IF_ERROR(read);  // format 1 has no notes
+  return path;
+}
+
+absl::Status RequireRegister(const std::string& path, store::EventStore& log) {
+  return path.empty() ? absl::OkStatus() : store::internal::WriteNotes(log, {{kRegisterNote, path}});
 }
 
 }  // namespace daybook::app::internal

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "daybook/app/extension.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/app/settings.h"
@@ -19,8 +20,12 @@ absl::Status PrintUpgradePlan(const ServiceParts& parts, const std::vector<std::
                               const Settings& settings, std::ostream& out);
 
 // Fails if a start on these events would, apart from their placement. The caller has locked the directory.
-absl::Status CheckBeforeImport(const ServiceParts& parts, const std::string& directory,
-                               const std::vector<std::string>& accepted);
+// Returns the path of the erasure register that the data requires, or "".
+absl::StatusOr<std::string> CheckBeforeImport(const ServiceParts& parts, const std::string& directory,
+                                              const std::vector<std::string>& accepted);
+
+// Makes an imported log require that register too.
+absl::Status RequireRegister(const std::string& path, store::EventStore& log);
 
 }  // namespace daybook::app::internal
 

@@ -102,6 +102,10 @@ absl::Status CheckAtomicCommands(const App& app, const store::RocksEventReader& 
 
 }  // namespace
 
+absl::Status ImportSource::PassOnRequirements(store::EventStore& log) const {
+  return app::internal::RequireRegister(erasure_register, log);
+}
+
 std::string UnplacedPartOf(const App& app) {
   for (const AggregatePart& aggregate : app.aggregates()) {
     if (aggregate.is_used_by_others && aggregate.placement.key_of == nullptr) return aggregate.category;
@@ -148,11 +152,17 @@ absl::StatusOr<ImportSource> ImportSource::Open(const std::string& from) {
 }
 
 absl::StatusOr<cluster::ImportOptions> ImportSource::Prepare(const App& app, const app::Settings& settings,
-                                                             std::size_t partitions) const {
+                                                             std::size_t partitions) {
+  std::error_code error;
+  const std::filesystem::path inside =
+      std::filesystem::relative(std::filesystem::absolute(settings.data_dir, error), stored.directory, error);
+  if (!settings.relocate_from.empty() && !inside.empty() && *inside.begin() != "..") {
+    return absl::InvalidArgumentError("--data_dir is inside " + stored.directory + ". Name a directory beside it");
+  }
   cluster::ImportOptions options;
   DAYBOOK_ASSIGN_OR_RETURN(options.kept_branches, ReadKeptBranches(settings.keep_branches));
-  DAYBOOK_RETURN_IF_ERROR(
-      app::internal::CheckBeforeImport(app.parts(), stored.directory, settings.accept_schema_changes));
+  DAYBOOK_ASSIGN_OR_RETURN(erasure_register, app::internal::CheckBeforeImport(app.parts(), stored.directory,
+                                                                              settings.accept_schema_changes));
   if (partitions > 1 && std::ranges::any_of(app.aggregates(), &AggregatePart::is_used_by_others)) {
     for (const auto* const log : readers)
       DAYBOOK_RETURN_IF_ERROR(CheckAtomicCommands(app, *log, settings.accept_schema_changes));

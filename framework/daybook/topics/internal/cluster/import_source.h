@@ -13,19 +13,21 @@
 
 namespace daybook::topics::internal {
 
-// The logs of a backup, or of a stopped service, which cannot start while this lives. Thread safety: const.
+// The logs of a backup, or of a stopped service, which cannot start while this lives. Thread safety: one thread.
 struct ImportSource {
   static absl::StatusOr<ImportSource> Open(const std::string& from);
 
   // Compares the program with the logs, and returns the options for copying them into so many partitions. This object
   // and the arguments outlive the result. kFailedPrecondition: the program would lose something.
-  absl::StatusOr<cluster::ImportOptions> Prepare(const App& app, const app::Settings& settings,
-                                                 std::size_t partitions) const;
+  absl::StatusOr<cluster::ImportOptions> Prepare(const App& app, const app::Settings& settings, std::size_t partitions);
+  // Gives a new log what the source requires of its operators. Call it after Prepare.
+  absl::Status PassOnRequirements(store::EventStore& log) const;
 
   std::vector<std::shared_ptr<void>> locks;
   store::internal::StoredLogs stored;
   std::vector<const store::RocksEventReader*> readers;
   store::internal::ForkPlan fork;
+  std::string erasure_register;
 };
 
 // Returns an aggregate that other aggregates' decisions use, and that has no PlacementOf; "" if there is none.

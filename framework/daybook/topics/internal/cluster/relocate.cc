@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
+#include "daybook/app/schemas.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -31,7 +32,7 @@ absl::Status Relocate(const App& app, const app::Settings& settings) {
       store::internal::HasStore(directory / store::internal::kReadModelsFolder)) {
     return absl::FailedPreconditionError("--relocate_from: " + settings.data_dir + " has data. Name a new --data_dir");
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const ImportSource source, ImportSource::Open(settings.relocate_from));
+  DAYBOOK_ASSIGN_OR_RETURN(ImportSource source, ImportSource::Open(settings.relocate_from));
   const std::size_t partitions = settings.partitions > 1 ? settings.partitions : source.readers.size();
   DAYBOOK_ASSIGN_OR_RETURN(const cluster::ImportOptions options, source.Prepare(app, settings, partitions));
   std::error_code error;
@@ -54,11 +55,15 @@ absl::Status Relocate(const App& app, const app::Settings& settings) {
       DAYBOOK_ASSIGN_OR_RETURN(opened.emplace_back(), store::OpenRocksEventStore(log));
       stores.push_back(opened.back().get());
     }
+    DAYBOOK_RETURN_IF_ERROR(source.PassOnRequirements(*stores.front()));
     return stores;
   };
   DAYBOOK_ASSIGN_OR_RETURN(const auto done,
                            cluster::internal::RelocateLogs(options, source.readers, partitions, open_stores));
   opened.clear();
+  std::vector<const google::protobuf::FileDescriptor*> schemas;
+  for (const auto& one : app.aggregates()) schemas.insert(schemas.end(), one.schemas.begin(), one.schemas.end());
+  app::KeepSchemas(settings.data_dir, schemas);
   std::filesystem::rename(unfinished, directory / store::internal::kEventsFolder, error);
   if (!error && !daybook::internal::WriteAndSync(directory, O_RDONLY | O_DIRECTORY, ""))
     error.assign(errno, std::generic_category());

@@ -45,6 +45,8 @@ void LateChecks::Start() {
       if (daybook::internal::WaitForStop(stop, backoff.Next() + (MonotonicNow() - begun))) return;
     }
     if (folds_) folds_->WatchExternalModels(stop);
+    // A program may exit without stopping its engine, and ThreadSanitizer reports an ended thread as leaked then.
+    daybook::internal::WaitForStop(stop, absl::InfiniteDuration());
   });
 }
 

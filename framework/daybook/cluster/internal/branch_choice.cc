@@ -41,7 +41,7 @@ absl::StatusOr<BranchChoice> BranchChoice::Make(const std::vector<const store::R
     const auto split = splits.find(stream);
     if (split == splits.end())
       return absl::FailedPreconditionError(
-          stream + " in the file of --keep_branches is no split stream. Write the names as daybook verify prints them");
+          stream + " in --keep_branches is not a split stream. Write the names as daybook verify prints them");
     if (!split->second.contains(chosen)) {
       return absl::FailedPreconditionError(store::internal::DescribeSplit(*split) +
                                            ". Name one of these partitions in the file of --keep_branches");

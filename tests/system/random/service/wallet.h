@@ -54,7 +54,8 @@ struct Wallet {
   template <class E>
   static void Append(State& state, const E& event) {
     state.add_entries(event.entry());
-    state.set_total(state.total() + (ForgetsVersion() ? 2 : kFold));
+    const bool has_new_fold = kFold == 2 || ForgetsVersion();
+    state.set_total(state.total() + (has_new_fold ? 2 : 1));
   }
   static void Evolve(State& state, const v1::Opened& event) {
     state.set_client_id(event.client_id());

@@ -228,6 +228,23 @@ void AMarkWhoseRecordIsGoneSaysNothing(BusUnderTest& bus) {
   EXPECT_EQ(ValuesOf(ReadToEnd(*consumer)), "5") << OtherRecords();
 }
 
+void OnlyTheCurrentOffsetCanBeOutOfRange(BusUnderTest& bus) {
+  const std::string topic = bus.Topic();
+  bus.Send(topic, Numbers(6));
+  ASSERT_OK(bus->admin().DeleteRecords(At(topic), Offset(5), kLong));
+  auto consumer = bus.Reader({topic});
+  EXPECT_EQ(ValuesOf(ReadToEnd(*consumer)), "5");
+
+  ASSERT_OK(consumer->Seek(At(topic), Offset(4)));
+  // The fetch fails during these round trips, and its error waits for the next Poll.
+  for (int i = 0; i < 10; ++i) ASSERT_OK(consumer->Offsets(At(topic), kLong).status());
+  ASSERT_OK(consumer->Seek(At(topic), Offset(5)));
+  EXPECT_EQ(ValuesOf(Read(*consumer, 1)), "5");
+
+  ASSERT_OK(consumer->Seek(At(topic), Offset(4)));
+  EXPECT_EQ(ReasonOf(ReadToError(*consumer)), "OFFSET_OUT_OF_RANGE");
+}
+
 void AReaderOfATopicThatIsDeletedIsToldSo(BusUnderTest& bus) {
   const std::string topic = bus.Topic();
   bus.Send(topic, Numbers(5));
@@ -303,6 +320,7 @@ std::vector<BusCase> BusPositionCases() {
           {"ATopicMadeAnewIsNotTakenForTheOldOne", ATopicMadeAnewIsNotTakenForTheOldOne},
           {"ATransactionsEndIsNotTakenForTheRecordThatWasRead", ATransactionsEndIsNotTakenForTheRecordThatWasRead},
           {"AMarkWhoseRecordIsGoneSaysNothing", AMarkWhoseRecordIsGoneSaysNothing},
+          {"OnlyTheCurrentOffsetCanBeOutOfRange", OnlyTheCurrentOffsetCanBeOutOfRange},
           {"AReaderOfATopicThatIsDeletedIsToldSo", AReaderOfATopicThatIsDeletedIsToldSo},
           {"SeekGoesBackAndForth", SeekGoesBackAndForth},
           {"OffsetsAndPartitionsAreTold", OffsetsAndPartitionsAreTold},

@@ -319,6 +319,10 @@ absl::StatusOr<RecordBatch> KafkaConsumer::PollNow(const PollOptions& options) {
       if (check_ != Check::kNone) break;
       continue;
     }
+    if (IsStaleOffsetError(*message)) {
+      failure_ = AssignList(Places());  // the error may have stopped the current fetcher
+      continue;
+    }
     TakeError(*message);
     if (missing_.has_value()) {
       LookForMissing();
@@ -354,6 +358,15 @@ void KafkaConsumer::Take(MessageHandle message, Gathered& batch) {
   AppendHeaders(message.get(), batch.memory->headers);
   batch.header_ends.push_back(batch.memory->headers.size());
   batch.memory->messages.push_back(std::move(message));
+}
+
+// A new assignment discards librdkafka's queued records, but not its out-of-range errors. The check of an expired mark
+// can leave such an error behind. The current assignment never fetches below the next offset.
+bool KafkaConsumer::IsStaleOffsetError(const rd_kafka_message_t& message) {
+  if (message.err != RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET || message.rkt == nullptr) return false;
+  absl::MutexLock lock(&mu_);
+  const State* state = Find(rd_kafka_topic_name(message.rkt), message.partition);
+  return state != nullptr && state->next != Offset() && message.offset < state->next.value();
 }
 
 void KafkaConsumer::TakeError(const rd_kafka_message_t& message) {

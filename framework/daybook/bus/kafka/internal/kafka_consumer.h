@@ -77,6 +77,7 @@ class KafkaConsumer : public Consumer {
   // One message or error from librdkafka into `batch`.
   void Take(MessageHandle message, Gathered& batch);
   void TakeError(const rd_kafka_message_t& message);
+  bool IsStaleOffsetError(const rd_kafka_message_t& message);
   absl::StatusOr<std::int32_t> AskCount(const std::string& topic, std::span<const Start> expected,
                                         absl::Duration timeout) const;
   // `which`: RD_KAFKA_OFFSET_BEGINNING or RD_KAFKA_OFFSET_END.

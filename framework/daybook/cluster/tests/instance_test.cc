@@ -24,6 +24,7 @@
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forwarding_bus.h"
+#include "daybook/testing/tests/reserved_address.h"
 
 namespace daybook::cluster::instance_test {
 namespace {
@@ -254,12 +255,12 @@ class RefusingBus final : public testing::ForwardingBus {
 TEST(IsolationTest, AnotherClusterAtALeadersAddressExecutesNothing) {
   const auto production = NewBusWithJournal();
   const auto staging = NewBusWithJournal();  // the journals have the same name
-  auto leader = std::make_unique<Node>(*production);
+  InstanceOptions reused;
+  reused.address = testing::ReserveAddress();
+  auto leader = std::make_unique<Node>(*production, reused);
   Node sender(*production);
   sender.instance().Leave();
   ASSERT_TRUE(ComesToLead(*leader, kPartitions) && ComesToLead(sender, 0));
-  InstanceOptions reused;
-  reused.address = leader->instance().address();
   leader.reset();
   Node stranger(*staging, reused);
   ASSERT_TRUE(ComesToLead(stranger, kPartitions));
@@ -293,7 +294,7 @@ TEST(IsolationTest, ALeaderThatCannotCommitHandsOver) {
 TEST(IsolationTest, AnInstanceThatItsPeerCannotReachJoinsOnlyIfItIsTheLastOne) {
   const auto bus = NewBusWithJournal();
   InstanceOptions wrong;
-  wrong.advertised_address = Node(*bus).instance().address();  // nothing listens there afterwards
+  wrong.advertised_address = testing::ReserveAddress();  // nothing listens there
   auto first = std::make_unique<Node>(*bus);
   Node hidden(*bus, wrong);
   EXPECT_EQ(ReasonOf(hidden.instance().isolation()), "INSTANCE_ISOLATED");

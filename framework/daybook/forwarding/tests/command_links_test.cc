@@ -12,6 +12,7 @@
 #include "daybook/runtime/partition.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/tests/reserved_address.h"
 
 namespace daybook::forwarding {
 namespace {
@@ -21,7 +22,7 @@ TEST(CommandLinksTest, AnInstanceTellsOfItsCopiesWhileItRuns) {
   const auto partition = runtime::Partition::Start({}, *store);
   ASSERT_TRUE(partition.ok()) << partition.status();
   const bus::CommandRouter router;
-  std::string address = "127.0.0.1:0";
+  const std::string address = testing::ReserveAddress();
   const auto copies = [] { return std::vector<CopyState>{{7, absl::OkStatus()}, {0, absl::DataLossError("gone")}}; };
   const auto start = [&] {
     auto started = CommandServer::Start({.address = address, .copies = copies}, router, **partition);
@@ -29,7 +30,6 @@ TEST(CommandLinksTest, AnInstanceTellsOfItsCopiesWhileItRuns) {
     return *std::move(started);
   };
   std::unique_ptr<CommandServer> server = start();
-  address = absl::StrCat("127.0.0.1:", server->port());
   const auto links = CommandLinks::Open({});
   ASSERT_TRUE(links.ok()) << links.status();
   const auto ask = [&] { return (*links)->DescribeCopies(address, absl::Seconds(20)); };

@@ -25,6 +25,7 @@
 #include "daybook/subscriptions/serve.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/temporary_directory.h"
+#include "daybook/testing/tests/reserved_address.h"
 #include "daybook_test/v1/tab.pb.h"
 
 // Two services for the tests of listeners: orders on a tab become deposits to the account with the same key.
@@ -80,7 +81,10 @@ struct OnTabs {
 // A service that can be restarted, with access to its engine.
 class Service {
  public:
-  explicit Service(std::size_t partitions = 1) { settings.partitions = partitions; }
+  explicit Service(std::size_t partitions = 1) {
+    settings.partitions = partitions;
+    settings.edges.grpc_address = testing::ReserveAddress();
+  }
 
   // `listener` may be null.
   absl::Status TryStart(std::unique_ptr<app::Extension> listener = nullptr) {
@@ -90,11 +94,12 @@ class Service {
     if (listener != nullptr) app.With(std::move(listener));
     declare(app);
     DAYBOOK_ASSIGN_OR_RETURN(running_, app.Start(settings));
-    settings.edges.grpc_address = absl::StrCat("127.0.0.1:", running_->grpc_port());  // for restarts
     return absl::OkStatus();
   }
+  // Throws on failure. After an ASSERT here, the test would continue without a service.
   void Start(std::unique_ptr<app::Extension> listener = nullptr) {
-    ASSERT_EQ(TryStart(std::move(listener)), absl::OkStatus());
+    const absl::Status started = TryStart(std::move(listener));
+    if (!started.ok()) throw std::runtime_error("the service did not start: " + started.ToString());
   }
   void Stop() { running_.reset(); }
   std::uint16_t http_port() const { return running_->http_port(); }

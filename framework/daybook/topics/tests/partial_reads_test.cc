@@ -16,6 +16,7 @@
 #include "daybook/core/outbox.h"
 #include "daybook/process/saga.h"
 #include "daybook/projection/states.h"
+#include "daybook/testing/tests/reserved_address.h"
 #include "daybook/tool/sagas_command.h"
 #include "daybook/topics/internal/query/query_role.h"
 #include "daybook/topics/internal/query/writes_server.h"
@@ -114,7 +115,7 @@ class PartialReadsTest : public ::testing::Test {
     Node& node = nodes_[number];
     cluster::InstanceOptions instance;
     instance.journal = "journal";
-    instance.address = FreezableProxy(0).address();  // a free port
+    instance.address = testing::ReserveAddress();
     node.proxy = std::make_unique<FreezableProxy>(std::stoi(instance.address.substr(instance.address.find(':') + 1)));
     instance.advertised_address = node.proxy->address();
     instance.drain_timeout = absl::ZeroDuration();

@@ -23,6 +23,7 @@
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
+#include "daybook/testing/tests/reserved_address.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/internal/publish/publishing.h"
@@ -92,7 +93,7 @@ App WithScales() {
 struct SideOptions {
   std::string name = "command";
   std::size_t partitions = 1;
-  std::string address = "127.0.0.1:0";  // becomes the bound address, which a restart uses again
+  std::string address = testing::ReserveAddress();  // a restart uses it again
   bus::Bus* journal = nullptr;
   bus::Bus* topics = nullptr;
   const std::atomic<bool>* is_loading = nullptr;

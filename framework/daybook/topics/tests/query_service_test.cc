@@ -22,6 +22,7 @@
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
+#include "daybook/testing/tests/reserved_address.h"
 #include "daybook/topics/command_side.h"
 #include "daybook/topics/internal/query/query_role.h"
 #include "daybook/topics/tests/parcel_caller.h"
@@ -52,7 +53,7 @@ class QueryServiceTest : public ::testing::Test {
   }
 
   // Returns the address at which the command side now accepts writes, with the protocol of earlier releases.
-  std::string ServeWrites(const std::string& address = "127.0.0.1:0") {
+  std::string ServeWrites(const std::string& address = testing::ReserveAddress()) {
     forwarding::CommandServerOptions options;
     options.address = address;
     options.copies = [this] { return std::vector{forwarding::CopyState{.health = side_->CommandsReadiness()}}; };

@@ -4,18 +4,22 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import dataclasses
 import pathlib
 import sys
 
 from bench.harness import command_line, page
-from bench.peers import report
-from bench.peers.sides import DAYBOOK, PEERS, WORKS, Running, Side, build
-from stack.base import RELEASE, ROOT, Problem, say, scratch_folder
+from bench.peers import programs, report, warm_up
+from bench.peers.running import Running
+from bench.peers.sides import DAYBOOK, PEERS, title
+from stack.base import RELEASE, Problem, say, scratch_folder
 
-DESCRIPTION = """Compares Daybook, tephra, UmaDB, VarveDB and a PostgreSQL table. Each appends single events to 10,000
-streams. Daybook executes whole commands. The peers have no commands, so each is measured twice: with a caller that
-knows the stream version, and with one that reads the stream first. A peer that fails to build or start is skipped.
-The first run compiles the peers. Keep the machine otherwise idle."""
+DESCRIPTION = """Compares Daybook with two frameworks on PostgreSQL (Axon 5 and Pekko Persistence) and four stores
+(tephra, UmaDB, VarveDB and a PostgreSQL table). Each appends single events to 10,000 streams. Daybook and the
+frameworks execute whole commands. The stores have no commands, so each is measured twice: with a caller that knows the
+stream version, and with one that reads the stream first. The frameworks need Maven and a JDK 21 or later, and the
+stores need cargo. A peer that fails to build or start is skipped. The first run compiles the peers. Keep the machine
+otherwise idle."""
 
 IN_FLIGHT = (1, 64, 256, 1024)
 
@@ -31,17 +35,27 @@ def parser() -> argparse.ArgumentParser:
 
 def start(given: argparse.Namespace, scratch: pathlib.Path, stack: contextlib.ExitStack,
           skipped: dict[str, str]) -> list[Running]:
-    running = [Running(DAYBOOK, given.build / "bench" / "command_side", scratch, stack)]
+    running = [Running(DAYBOOK, programs.Program([given.build / "bench" / "command_side"]), scratch, stack)]
     for side in PEERS:
         if given.only and side.name not in given.only:
             continue
         say(f"{side.label}: building and preloading")
         try:
-            running.append(Running(side, build(side, ROOT / "build" / "peers"), scratch, stack))
+            program = programs.java(side.name) if side.is_java else programs.rust(side.name)
+            with contextlib.ExitStack() as own:  # A peer that fails to start leaves no server running.
+                running.append(Running(side, program, scratch, own))
+                stack.enter_context(own.pop_all())
         except Problem as problem:
             skipped[side.label] = str(problem)
             say(f"{side.label} is skipped: {problem}")
     return running
+
+
+def warm(one: Running) -> warm_up.WarmUp:
+    say(f"{one.side.label}: warming up until its rate is steady, for at most {warm_up.SECONDS_MAX} s")
+    result = warm_up.run(one.ask)
+    one.vacuum()
+    return result
 
 
 def measure(running: list[Running], rounds: int, seconds: float) -> report.Rounds:
@@ -51,16 +65,19 @@ def measure(running: list[Running], rounds: int, seconds: float) -> report.Round
             # The order turns round, so that none always comes after the same one.
             for one in running if number % 2 == 0 else reversed(running):
                 for work in one.side.works:
-                    told = one.worker.ask(work, in_flight, seconds)
+                    told = one.ask(work, in_flight, seconds)
+                    one.rest()
                     found.setdefault((one.side.name, work, in_flight), []).append(told)
-                    say(f"round {number + 1} of {rounds}, {in_flight} in flight, {one.side.label}, {WORKS[work]}: "
+                    say(f"round {number + 1} of {rounds}, {in_flight} in flight, {title(one.side, work)}: "
                         f"{told['per_second']:,.0f} per second")
     return found
 
 
-def described(one: Running) -> dict[str, object]:
-    side: Side = one.side
-    return {"name": side.name, "label": side.label, "durable": side.durable, "syncs": one.syncs_for_an_event()}
+def described(one: Running, warmed: warm_up.WarmUp | None) -> dict[str, object]:
+    side = one.side
+    return {"name": side.name, "label": side.label, "durable": side.durable, "differs": side.differs,
+            "runs_on": one.runs_on, "warm_up": dataclasses.asdict(warmed) if warmed else None,
+            "syncs": one.syncs_for_an_event(), "events": one.checked_events()}
 
 
 def run(given: argparse.Namespace) -> None:
@@ -68,9 +85,10 @@ def run(given: argparse.Namespace) -> None:
     with contextlib.ExitStack() as stack:
         scratch = stack.enter_context(scratch_folder("bench-peers-"))
         running = start(given, scratch, stack, skipped)
+        warmed = {one.side: warm(one) for one in running if one.side.is_java}
         rounds = measure(running, given.rounds, given.seconds)
         result = {"machine": page.machine(), "rounds": given.rounds, "seconds": given.seconds, "in_flight": IN_FLIGHT,
-                  "skipped": skipped, "sides": [described(one) for one in running],
+                  "skipped": skipped, "sides": [described(one, warmed.get(one.side)) for one in running],
                   **report.make([one.side for one in running], IN_FLIGHT, rounds)}
     command_line.write(given.build, "bench-peers", result, report.text_of(result), report.page_of(result))
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import statistics
+import textwrap
 from collections.abc import Mapping, Sequence
 from typing import Any
 
 from bench.harness.page import as_time, bars, document, figure, items, number, table
-from bench.peers.sides import DAYBOOK, WORKS, Side
+from bench.peers.sides import DAYBOOK, Side, title
 
 Rounds = Mapping[tuple[str, str, int], Sequence[Mapping[str, float]]]  # (side, work, in flight): what each round told
 
@@ -21,7 +22,7 @@ def row_of(side: Side, work: str, in_flight: int, rounds: Rounds) -> dict[str, A
     # Round by round, because the disk is faster in one minute than in another.
     daybook = rounds[DAYBOOK.name, "command", in_flight]
     ratios = [ours["per_second"] / rate for ours, rate in zip(daybook, rates, strict=True)]
-    return {"side": side.name, "work": work, "in_flight": in_flight, "label": f"{side.label}: {WORKS[work]}",
+    return {"side": side.name, "work": work, "in_flight": in_flight, "label": title(side, work),
             "per_second": statistics.median(rates), "per_second_min": min(rates), "per_second_max": max(rates),
             "p50_us": statistics.median(one["p50_us"] for one in told),
             "p99_us": statistics.median(one["p99_us"] for one in told),
@@ -57,6 +58,31 @@ def durable_of(side: Mapping[str, Any]) -> str:
     return f"{side['durable']} ({seen})"
 
 
+def warm_up_of(side: Mapping[str, Any]) -> str:
+    warmed = side["warm_up"]
+    end = "until its rate was steady" if warmed["is_steady"] else "but was NOT STEADY, so its figures may be too low"
+    return f"{side['label']} warmed up for {warmed['seconds']:.0f} s, {end}."
+
+
+def differences_of(side: Mapping[str, Any]) -> str:
+    runs_on = f" ({', '.join(side['runs_on'])})" if side.get("runs_on") else ""
+    return f"{side['label']}{runs_on}: {side['differs']}"
+
+
+def notes_of(result: Mapping[str, Any]) -> dict[str, list[str]]:
+    """The lists below the figures, by heading."""
+    sides = result["sides"]
+    notes = {
+        "What differs": [differences_of(side) for side in sides if side.get("differs")],
+        "Durable before the response": [f"{side['label']}: {durable_of(side)}" for side in sides],
+        "Skipped": [f"{name}: {why}" for name, why in result["skipped"].items()],
+        "Checks": [*(warm_up_of(side) for side in sides if side.get("warm_up")),
+                   *(f"{side['label']} stores {side['events']:,} events, as many as it acknowledged."
+                     for side in sides if side.get("events")),
+                   *(target_of(target) for target in result["targets"])]}
+    return {heading: lines for heading, lines in notes.items() if lines}
+
+
 def target_of(target: Mapping[str, Any]) -> str:
     return (f"{'met' if target['met'] else 'MISSED'}: {number(target['times'])} times as fast as {target['label']}, "
             f"{target['in_flight']} in flight; at least {target['at_least']:g}")
@@ -68,14 +94,15 @@ def text_of(result: Mapping[str, Any]) -> str:
         lines += ["", f"{many:,} in flight"]
         for cells in (HEAD, *(cells_of(row) for row in result["rows"] if row["in_flight"] == many)):
             lines.append(f"  {cells[0]:40}{cells[1]:>28}{cells[2]:>26}{cells[3]:>10}{cells[4]:>10}")
-    lines += ["", "Durable before the response"]
-    lines += [f"  {side['label']}: {durable_of(side)}" for side in result["sides"]]
-    lines += [f"  {name} was skipped: {why}" for name, why in result["skipped"].items()]
-    return "\n".join([*lines, "", *(target_of(target) for target in result["targets"])])
+    for heading, notes in notes_of(result).items():
+        lines += ["", heading]
+        lines += [textwrap.fill(note, 116, initial_indent="  ", subsequent_indent="    ", break_long_words=False,
+                                break_on_hyphens=False) for note in notes]
+    return "\n".join(lines)
 
 
 def page_of(result: Mapping[str, Any]) -> str:
-    about = ("Each store appends 230-byte events to 10,000 streams with an expected version. Each is measured "
+    about = ("Each side appends 230-byte events to 10,000 streams with an expected version. Each is measured "
              f"{result['rounds']} times for {result['seconds']:g} s, interleaved with the others. Callers and stores "
              "share the cores. Bars show the median on a logarithmic scale; thin lines show the range.")
     parts = []
@@ -85,10 +112,6 @@ def page_of(result: Mapping[str, Any]) -> str:
                   figure("Events per second (higher is better)",
                          bars(rows, "per_second", "per_second_min", "per_second_max", number)),
                   table(HEAD, [cells_of(row) for row in rows])]
-    parts += ["<h2>Durable before the response</h2>",
-              items([f"{side['label']}: {durable_of(side)}" for side in result["sides"]])]
-    if result["skipped"]:
-        parts += ["<h2>Skipped</h2>", items([f"{name}: {why}" for name, why in result["skipped"].items()])]
-    if result["targets"]:
-        parts += ["<h2>Checks</h2>", items([target_of(target) for target in result["targets"]])]
+    for heading, notes in notes_of(result).items():
+        parts += [f"<h2>{heading}</h2>", items(notes)]
     return document("Daybook and its peers", result["machine"], about, parts)

@@ -1,104 +1,52 @@
-"""Daybook and its peers: how each is built and started, and what it promises when it answers."""
+"""Daybook and its peers: what each promises when it answers, and how its work differs from the others'."""
 
 from __future__ import annotations
 
-import contextlib
 import dataclasses
-import os
-import pathlib
-import re
-import shutil
-import signal
-import subprocess
-
-from bench.harness.worker import Worker
-from stack.base import HOST, ROOT, Problem
-from stack.postgres import USER, Postgres
-
-PACKAGE = ROOT / "bench" / "peers"
-FILL_SECONDS = 240
-SYNCS_SECONDS = 0.3
-DATABASE = "peers"
 
 
 @dataclasses.dataclass(frozen=True)
 class Side:
-    name: str  # also of its program, and of the feature in Cargo.toml
+    name: str  # also of its program: a feature in Cargo.toml, or a folder in java/
     label: str
     durable: str  # what is on disk when it answers
+    differs: str
     works: tuple[str, ...] = ("command", "append")
+    table: str = ""  # of its events, if they are in PostgreSQL
+    is_java: bool = False
 
 
-DAYBOOK = Side("daybook", "Daybook", "the event and the command's outcome, in one synced batch", ("command",))
+DAYBOOK = Side(
+    "daybook", "Daybook", "the event and the command's outcome, in one synced batch",
+    "RocksDB runs in the process, so a command needs no round trip. States are cached, and commands share fsyncs. "
+    "Only Daybook checks each command for a duplicate, stores its outcome and writes snapshots. Only its callers may "
+    "meet at one aggregate.", ("command",))
+
+EMBEDDED = "The store runs in the process. It has no commands and no state cache."
+SERVER = "PostgreSQL is a server on loopback, and shares the cores."
+IN_THE_LOG = "the row and its index entries, in the write-ahead log"
 PEERS = (
-    Side("tephra", "tephra", "the event; the index is not synced and is rebuilt after a crash"),
-    Side("umadb", "UmaDB's core", "the event and its index entries, then the page that references them: two fsyncs"),
-    Side("varvedb", "VarveDB", "the event and its index entries: one LMDB transaction per event"),
-    Side("postgres", "PostgreSQL table", "the row and its index entries, in the write-ahead log"),
+    Side("tephra", "tephra", "the event; the index is not synced and is rebuilt after a crash", EMBEDDED),
+    Side("umadb", "UmaDB's core", "the event and its index entries, then the page that references them: two fsyncs",
+         EMBEDDED),
+    Side("varvedb", "VarveDB", "the event and its index entries: one LMDB transaction per event", EMBEDDED),
+    Side("postgres", "PostgreSQL table", IN_THE_LOG,
+         f"{SERVER} There is no framework and no state cache. Each event is one transaction, on one of 64 connections.",
+         table="events"),
+    Side("axon", "Axon 5.0", IN_THE_LOG,
+         f"{SERVER} This version has no state cache and no snapshots, so each command reads its whole stream through "
+         "Hibernate. Each command is one transaction, on one of 16 connections. Events are JSON. Two commands for one "
+         "aggregate would conflict, which these callers avoid. Later versions and Axon Server are not measured.",
+         ("command",), "AggregateEventEntry", is_java=True),
+    Side("pekko", "Pekko Persistence", IN_THE_LOG,
+         f"{SERVER} Each aggregate is a local actor that keeps its state in memory, without cluster sharding. The JDBC "
+         "journal has two writers, which each put up to 400 events in one transaction. Events are binary. The R2DBC "
+         "journal is not measured.",
+         ("command",), "event_journal", is_java=True),
 )
 WORKS = {"command": "load, decide, append", "append": "append only"}
 
 
-def build(side: Side, target: pathlib.Path) -> pathlib.Path:
-    """The program of a peer."""
-    if not shutil.which("cargo"):
-        raise Problem("cargo is not installed", "Install Rust 1.95 or later, with rustup or from conda-forge (rust).")
-    argv = ["cargo", "build", "--quiet", "--release", "--locked", "--features", side.name, "--bin", side.name]
-    done = subprocess.run(argv, cwd=PACKAGE, env={**os.environ, "CARGO_TARGET_DIR": str(target)}, text=True,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-    if done.returncode != 0:
-        raise Problem(f"the build failed: {first_error(done.stdout)}", f"Run this in {PACKAGE}: {' '.join(argv)}")
-    return target / "release" / side.name
-
-
-def first_error(said: str) -> str:
-    lines = [line for line in said.splitlines() if line.strip()]
-    return next((line for line in lines if line.startswith("error")), lines[-1] if lines else "no output")
-
-
-class Running:
-    """A side that is ready to be measured, and the processes that write for it."""
-
-    def __init__(self, side: Side, program: pathlib.Path, scratch: pathlib.Path, stack: contextlib.ExitStack) -> None:
-        self.side = side
-        directory = scratch / side.name
-        directory.mkdir(parents=True)
-        place: object = directory
-        self.server: Postgres | None = None
-        if side.name == "postgres":
-            self.server = Postgres(directory)
-            stack.callback(self.server.remove)
-            self.server.start()
-            self.server.ensure_database(DATABASE)
-            place = f"host={HOST} port={self.server.port} user={USER} dbname={DATABASE}"
-        argv = [program, f"--directory={directory}"] if side is DAYBOOK else [program, place]
-        self.worker = stack.enter_context(Worker(argv, scratch / f"{side.name}.log"))
-        self.worker.reach("ready", FILL_SECONDS)
-
-    def writers(self) -> list[int]:
-        if not self.server:
-            return [self.worker.pid]
-        server = int(self.server.pid or 0)
-        return [server, *map(int, pathlib.Path(f"/proc/{server}/task/{server}/children").read_text("ascii").split())]
-
-    def syncs_for_an_event(self) -> float | None:
-        """Calls of fsync and fdatasync for each event, one at a time. A store that answers before its event is on disk
-        has less than one. None if there is no strace, or it may not look at the store."""
-        if not shutil.which("strace"):
-            return None
-        trace = self.worker.log.with_suffix(".strace")
-        argv = ["strace", "-f", "-e", "trace=fsync,fdatasync", "-o", str(trace)]
-        writers = self.writers()
-        for pid in writers:
-            argv += ["-p", str(pid)]
-        strace = subprocess.Popen(argv, stderr=subprocess.PIPE, text=True)
-        assert strace.stderr
-        try:
-            if not all("attached" in strace.stderr.readline() for _ in writers):
-                return None
-            told = self.worker.ask(self.side.works[-1], 1, SYNCS_SECONDS)
-        finally:
-            strace.send_signal(signal.SIGINT)
-            strace.communicate()
-        syncs = len(re.findall(r"^\d+ +f(?:data)?sync\(", trace.read_text("ascii"), re.MULTILINE))
-        return syncs / max(told["count"], 1)
+def title(side: Side, work: str) -> str:
+    """A framework executes commands. A store leaves them to its client."""
+    return f"{side.label}: {WORKS[work] if 'append' in side.works else 'commands'}"

@@ -26,6 +26,7 @@ struct Pipeline::Impl : ApiContext {
   Impl(const ApiContext& context, PipelineOptions given) : ApiContext(context), options(std::move(given)) {
     DAYBOOK_CHECK(history != nullptr, "the context has a history");
     for (const std::string& name : models.Names()) caught_up[name] = false;
+    if (models.ServedNames().size() == caught_up.size()) constant_names = NamesForCallers(models);
   }
 
   // Applies PipelineOptions::messages.
@@ -81,7 +82,9 @@ struct Pipeline::Impl : ApiContext {
     const LogPlace place = outcome.place();
     WriteResult result = {{std::move(outcome), {}}, history->TokenOf(options.service, place).Encode()};
     if (!result.outcome.rejection && !caught_up.empty()) {  // it has a key for each read model
-      result.pending = models.Pending(NamesForCallers(models), LogPlaces{place});
+      const LogPlaces places = {place};
+      result.pending =
+          constant_names ? models.Pending(*constant_names, places) : models.Pending(NamesForCallers(models), places);
     }
     return result;
   }
@@ -90,6 +93,8 @@ struct Pipeline::Impl : ApiContext {
   const Uuid name_space = NamespaceOf(options.service);
   // The keys are constant. A flag stays valid after a switch, because only a version that has caught up can be served.
   mutable std::map<std::string, std::atomic<bool>, std::less<>> caught_up;
+  // What NamesForCallers returns, unless a read model has another version to switch to.
+  std::optional<std::vector<std::string>> constant_names;
 };
 
 Pipeline::Pipeline(const ApiContext& context, PipelineOptions options)

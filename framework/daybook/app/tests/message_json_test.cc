@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/flat_json.h"
 #include "daybook/app/json_text.h"
 #include "daybook_test/v1/parcel.pb.h"
 
@@ -221,6 +222,44 @@ TEST_F(FastJsonTest, RandomTimesMatchProtobuf) {
     ExpectSameTime(std::string(text).erase(place, 1));
     text[place] = "0123456789-+:.TZ /"[Below(18)];
     ExpectSameTime(text);
+  }
+}
+
+// Returns whether the flat reader took the text.
+bool ExpectFlatAsGeneral(const std::string& text) {
+  Kinds flat;
+  const bool is_taken = internal::TryReadFlatJson(text, flat);
+  Kinds general;
+  std::vector<Violation> malformed;
+  if (is_taken) {
+    if (const auto body = ParseJson(text, malformed)) ReadMessage(*body, "", general, malformed);
+  }
+  EXPECT_TRUE(malformed.empty()) << text;
+  EXPECT_EQ(flat.SerializeAsString(), general.SerializeAsString()) << text;
+  return is_taken;
+}
+
+TEST_F(FastJsonTest, FlatObjectsMatchTheGeneralReader) {
+  const std::vector<std::string> flat = {
+      " { } ", R"({"i32":-2147483648,"u32":4294967295,"flag":true,"maybe":""})",
+      R"({"i64":-9223372036854775808,"u64":18446744073709551615,"i32":0})",
+      "{ \"someText\" :\t\"more than sixteen bytes, caf\xc3\xa9 \xf0\x9f\x98\x80\x7f\" ,\r\n\"flag\": false }\n",
+      R"({"some_text":"a text that fills more than two blocks of bytes","u32":10,"i64":-10})"};
+  const std::string bytes = std::string("\"\\{}[]:,-+.e019 \n\f\x1f\x80\xc3\xed\xff") + '\0';
+  for (const std::string& text : flat) {
+    EXPECT_TRUE(ExpectFlatAsGeneral(text)) << text;
+    for (std::size_t i = 0; i < text.size(); ++i) {
+      ExpectFlatAsGeneral(text.substr(0, i));
+      ExpectFlatAsGeneral(std::string(text).erase(i, 1));
+      for (const char c : bytes) {
+        ExpectFlatAsGeneral(std::string(text).insert(i, 1, c));
+        ExpectFlatAsGeneral(std::string(text).replace(i, 1, 1, c));
+      }
+    }
+  }
+  for (const char* const other : {R"({"i32":1,"i32":1})", R"({"some_text":"","someText":""})", R"({"raw":"AAE="})",
+                                  R"({"i32":1,"numbers":1})", R"({"i32":null})", R"({"i32":"1"})", R"({"u32":-1})"}) {
+    EXPECT_FALSE(ExpectFlatAsGeneral(other)) << other;
   }
 }
 

@@ -71,9 +71,31 @@ Utf8Step NextUtf8(std::string_view text) {
   return {size, true};
 }
 
+std::uint64_t WordAt(const char* bytes) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  return word;
+}
+
+// The last word overlaps the one before it, so no bytes remain for a loop.
+bool IsAllAscii(std::string_view text) {
+  const char* at = text.data();
+  const char* const end = at + text.size();
+  std::uint64_t seen = 0;
+  if (text.size() < sizeof seen) {
+    for (; at != end; ++at) seen |= static_cast<unsigned char>(*at);
+  } else {
+    for (; end - at > 32; at += 32) seen |= WordAt(at) | WordAt(at + 8) | WordAt(at + 16) | WordAt(at + 24);
+    for (; end - at > 8; at += 8) seen |= WordAt(at);
+    seen |= WordAt(end - 8);
+  }
+  return (seen & 0x8080808080808080u) == 0;
+}
+
 }  // namespace
 
 bool IsValidUtf8(std::string_view text) {
+  if (IsAllAscii(text)) return true;
   while (!text.empty()) {
     // Nearly all text is ASCII: eight bytes at a time while their high bits are clear.
     std::uint64_t eight = 0;

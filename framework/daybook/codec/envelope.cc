@@ -196,6 +196,7 @@ absl::Status CheckEnvelope(const EnvelopeFields& f) {
                                                                    {"traceparent", f.traceparent},
                                                                    {"source_change", f.source_change}};
   for (const auto& named : strings) {
+    if (named.second.empty()) continue;
     if (named.second.size() > kStringBytesMax) {
       return absl::InvalidArgumentError(absl::StrCat(ToAbsl(named.first), " has ", named.second.size(),
                                                      " bytes; at most ", kStringBytesMax, " are stored"));

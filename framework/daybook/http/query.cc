@@ -116,12 +116,16 @@ std::vector<std::string_view> Query::All(std::string_view name) const {
 absl::StatusOr<std::string> PercentDecode(std::string_view text) { return DecodeStrictly(text, Plus::kLiteral); }
 
 std::string PercentEncode(std::string_view text) {
-  constexpr std::string_view kUnreserved = "-._~";
   constexpr char kHex[] = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    const bool alphanumeric = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    if (alphanumeric || kUnreserved.find(c) != std::string_view::npos) {
+  const auto is_unreserved = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || c == '-' || c == '.' ||
+           c == '_' || c == '~';
+  };
+  std::size_t plain = 0;
+  while (plain < text.size() && is_unreserved(text[plain])) ++plain;
+  std::string out(text.substr(0, plain));
+  for (const char c : text.substr(plain)) {
+    if (is_unreserved(c)) {
       out.push_back(c);
     } else {
       const auto byte = static_cast<unsigned char>(c);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <cstdint>
+#include <cstring>
 #include <utility>
 
 namespace daybook::http {
@@ -37,6 +39,18 @@ char* CopyMapped(std::string_view text, const ByteMap& map, char* out) {
   return out;
 }
 
+// Copies eight bytes at a time while all are printable ASCII. Adding 1 sets the high bit of 0x7f, and subtracting a
+// space sets that of a control character.
+char* CopyHeaderValue(std::string_view text, char* out) {
+  constexpr std::uint64_t kEach = 0x0101'0101'0101'0101;
+  for (std::uint64_t word = 0; text.size() >= sizeof word; text.remove_prefix(sizeof word), out += sizeof word) {
+    std::memcpy(&word, text.data(), sizeof word);
+    if (((word | (word + kEach) | (word - kEach * ' ')) & (kEach * 0x80)) != 0) break;
+    std::memcpy(out, &word, sizeof word);
+  }
+  return CopyMapped(text, kValueBytes, out);
+}
+
 }  // namespace
 
 Response::Response(StatusCode status, std::string_view content_type, std::string body)
@@ -59,7 +73,7 @@ Response& Response::AddHeader(std::string_view name, std::string_view value) {
   const std::size_t begin = head_.size();
   head_.append(name.size() + value.size() + 4, ' ');
   char* next = CopyMapped(name, kNameBytes, head_.data() + begin);
-  next = CopyMapped(value, kValueBytes, std::copy_n(": ", 2, next));
+  next = CopyHeaderValue(value, std::copy_n(": ", 2, next));
   std::copy_n("\r\n", 2, next);
   return *this;
 }

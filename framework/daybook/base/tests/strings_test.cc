@@ -52,6 +52,14 @@ TEST(Utf8Test, OverlongSurrogatesAndCutSequencesAreRefused) {
   }
 }
 
+TEST(Utf8Test, AStrayByteIsFoundAtAnyPlace) {
+  for (std::size_t size = 1; size < 80; ++size) {
+    for (std::size_t place = 0; place < size; ++place) {
+      ASSERT_FALSE(IsValidUtf8(std::string(size, 'a').replace(place, 1, "\x80"))) << size << " " << place;
+    }
+  }
+}
+
 TEST(Utf8Test, EachMaximalIllFormedPartBecomesOneReplacement) {
   const std::string r = "\xef\xbf\xbd";
   EXPECT_EQ(ReplaceInvalidUtf8("plain \xc3\xa9"), "plain \xc3\xa9");

@@ -11,13 +11,14 @@ add_library(tables_plan STATIC cell.cc plan.cc types.cc references/copies.cc ref
 target_include_directories(tables_plan PUBLIC ${PROJECT_SOURCE_DIR}/examples)
 target_link_libraries(tables_plan PUBLIC tables_proto daybook::base PRIVATE absl::str_format daybook_warnings)
 
-add_library(tables_postgres STATIC postgres.cc)
+add_library(tables_postgres STATIC postgres.cc scan.cc)
 target_include_directories(tables_postgres PUBLIC ${PROJECT_SOURCE_DIR}/examples)
 target_link_libraries(tables_postgres PUBLIC daybook::base absl::synchronization
                       PRIVATE PostgreSQL::PostgreSQL daybook_warnings)
 
 add_library(tables_capture STATIC connector.cc coverage.cc mapping.cc review.cc schema.cc truncations.cc
-  references/questions.cc references/sample.cc references/values.cc personal.cc stored_rows.cc)
+  references/questions.cc references/sample.cc references/tree_shapes.cc references/values.cc
+  personal.cc stored_rows.cc)
 target_link_libraries(tables_capture PUBLIC tables_plan tables_postgres daybook::capture
                       PRIVATE Boost::json daybook_warnings)
 

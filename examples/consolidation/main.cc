@@ -40,6 +40,8 @@ DAYBOOK_FLAG(std::vector<std::string>, types, "Planning", {},
              "the tables of types that are not named after them, such as shop.proxy=shop_order,Legacy=none");
 DAYBOOK_FLAG(std::vector<std::string>, trees, "Planning", {},
              "trees to move whole, such as category.path=roots:4,page.path=branches:4,forum.tree_id=numbers");
+DAYBOOK_FLAG(std::vector<std::string>, unique, "Planning", {},
+             "whether what each source has once may repeat, such as page.is_home=per:site_id,tag.name=none");
 DAYBOOK_FLAG(std::vector<std::string>, keys, "Planning", {},
              "how numeric keys are translated, such as orders=renumber,country=keep,event=compact");
 DAYBOOK_FLAG(std::vector<std::string>, sequences, "Planning", {},
@@ -150,14 +152,14 @@ absl::StatusOr<std::string> PlanCommand() {
   const Selection selection = {
       FlagValue(FLAGS_tables), FlagValue(FLAGS_skip_tables), FlagValue(FLAGS_skip_columns), FlagValue(FLAGS_references),
       FlagValue(FLAGS_keys),   FlagValue(FLAGS_sequences),   FlagValue(FLAGS_merge_equal),  FlagValue(FLAGS_triggers),
-      FlagValue(FLAGS_trees),  FlagValue(FLAGS_types)};
+      FlagValue(FLAGS_trees),  FlagValue(FLAGS_types),       FlagValue(FLAGS_unique)};
   DAYBOOK_ASSIGN_OR_RETURN(v1::Plan plan, Select(schema, selection));
   DAYBOOK_RETURN_IF_ERROR(DeclareErasure(plan));
   DAYBOOK_RETURN_IF_ERROR(CheckReplication(source, plan));
   DAYBOOK_RETURN_IF_ERROR(DatabaseOf(plan).status());
   DAYBOOK_ASSIGN_OR_RETURN(const std::string review, Review(source, schema, plan));
   DAYBOOK_ASSIGN_OR_RETURN(const std::string questions, AskQuestions(source, selection, plan));
-  std::cerr << DescribeErasure(plan) << review << questions;
+  std::cerr << DescribeErasure(plan) << review << kUnchecked << questions;
   return PlanJson(plan);
 }
 

@@ -82,7 +82,7 @@ class Matcher {
  public:
   explicit Matcher(const Selection& s) {
     for (const auto* list : {&s.tables, &s.skip_tables, &s.skip_columns, &s.references, &s.keys, &s.sequences,
-                             &s.merge_equal, &s.triggers, &s.trees}) {
+                             &s.merge_equal, &s.triggers, &s.trees, &s.unique}) {
       unused_.insert(list->begin(), list->end());
     }
   }
@@ -154,6 +154,8 @@ absl::StatusOr<v1::Table> SelectColumns(const v1::Plan& schema, const v1::Table&
       AddReferenceRule(schema, table, column, path, choice);
     if (const auto rule = matcher.Find(selection.trees, name))
       DAYBOOK_RETURN_IF_ERROR(AddTreeRule(table, column.name(), *rule));
+    if (const auto rule = is_skipped ? std::nullopt : matcher.Find(selection.unique, name))
+      DAYBOOK_RETURN_IF_ERROR(AddUniqueRule(table, column.name(), *rule));
   }
   return table;
 }

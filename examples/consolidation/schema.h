@@ -26,6 +26,7 @@ struct Selection {
   std::vector<std::string> triggers;  // TABLE.TRIGGER=fire, or TABLE.TRIGGER=skip
   std::vector<std::string> trees;     // TABLE.COLUMN=RULE
   std::vector<std::string> types;     // TYPE=TABLE, or TYPE=none
+  std::vector<std::string> unique;    // TABLE.COLUMN=per:COLUMN[+COLUMN], or TABLE.COLUMN=none
 };
 
 // Returns a checked plan in which referenced tables come first. A name that matches nothing is an error.

@@ -3,21 +3,25 @@
 #include <unistd.h>
 
 #include <ostream>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/substitute.h"
 #include "consolidation/apply/apply.h"
 #include "consolidation/apply/batch.h"
 #include "consolidation/apply/destination.h"
 #include "consolidation/apply/trees.h"
+#include "consolidation/apply/triggers.h"
 #include "consolidation/plan.h"
 #include "daybook/base/status.h"
 
 DAYBOOK_FLAG(std::string, same_as, "Resolve", "",
              "the key of the destination's row that stands for this row; A,B or a JSON array if it is composite");
-DAYBOOK_FLAG(bool, force, "Resolve", false, "lets --same_as name a row that this row does not collide with");
+DAYBOOK_FLAG(bool, force, "Resolve", false,
+             "lets --same_as name a row that this row does not collide with, and --set change a written row");
 DAYBOOK_FLAG(std::string, set, "Resolve", "",
              "COLUMN=VALUE to write instead of the source's value; a JSON object sets several columns, or null");
 DAYBOOK_FLAG(std::string, author, "Resolve", "", "who made the decision; the default is the operating system's user");
@@ -157,14 +161,61 @@ std::string Author() {
   return account != nullptr ? account->pw_name : absl::StrCat(getuid());
 }
 
+absl::Status Record(Batch& batch, const Change& change, const Value& overrides) {
+  return batch.database.Execute(
+      "INSERT INTO daybook_tables.decisions (author, name, same_as, overrides) VALUES ($1, $2, $3, $4)",
+      {Author(), change.name(), overrides ? Value() : Json(change.mapping().target), overrides});
+}
+
+// The source's version of a written row is not at hand, so this updates only the decided columns.
+absl::Status WriteOverrides(Batch& batch, const Change& change, const Cells& earlier) {
+  const Table& table = *change.table;
+  Values row = table.RowWithKey(change.mapping().target);
+  Columns decided;
+  for (const auto& [name, value] : change.mapping().overrides) {
+    const auto index = table.Find(name);
+    if (!index || (table.Identifies(*index) && earlier.contains(name) && earlier.at(name) == value)) continue;
+    if (table.Identifies(*index))
+      return absl::FailedPreconditionError("other rows can refer to " + name + ". Change it in the source");
+    row[decided.emplace_back(*index)] = value;
+  }
+  if (decided.empty()) return absl::OkStatus();
+  Values parameters;
+  const std::string key = table.Unnest(table.key, {&row}, parameters);
+  const std::string sql = absl::Substitute("UPDATE $0 t SET ($1) = ROW($2) FROM $3 k, $4 v WHERE $5", table.sql,
+                                           table.List(decided), table.List(decided, "v."), key,
+                                           table.Unnest(decided, {&row}, parameters), table.SameKey("t", "k"));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string enable_triggers, DisableTriggers(batch));
+  DAYBOOK_RETURN_IF_ERROR(daybook::Annotate(batch.database.Execute(sql, parameters), "nothing was changed"));
+  return enable_triggers.empty() ? absl::OkStatus() : batch.database.Execute(enable_triggers);
+}
+
+absl::Status DecideWritten(Batch& batch, const Change& change, std::ostream& out) {
+  DAYBOOK_RETURN_IF_ERROR(batch.keys.Load(batch.database));
+  const bool can_set = change.mapping().state == Mapping::kWritten && !daybook::FlagValue(FLAGS_set).empty();
+  if (!can_set || !daybook::FlagValue(FLAGS_force)) {
+    return absl::NotFoundError(absl::StrCat(Describe(change.name()), " is not waiting. Run daybook-tables collisions",
+                                            can_set ? ". To change the written row for good, add --force" : ""));
+  }
+  const Cells earlier = change.mapping().overrides;
+  DAYBOOK_RETURN_IF_ERROR(DecideValues(batch, change, daybook::FlagValue(FLAGS_set)));
+  DAYBOOK_RETURN_IF_ERROR(WriteOverrides(batch, change, earlier));
+  const std::string overrides = Json(change.mapping().overrides);
+  DAYBOOK_RETURN_IF_ERROR(Record(batch, change, overrides));
+  DAYBOOK_RETURN_IF_ERROR(batch.keys.Save(batch.database));
+  DAYBOOK_RETURN_IF_ERROR(batch.database.Execute("COMMIT"));
+  out << Describe(change.name()) << " is " << Describe(change.address()) << ", now with " << overrides << ".\n";
+  return absl::OkStatus();
+}
+
 // Applies the decision at once, and records it only if the destination then accepts the row.
-absl::Status Decide(Batch& batch, const std::string& name, std::ostream& out) {
+absl::Status Decide(Batch& batch, Change row, std::ostream& out) {
+  const std::string name = NameOf(row.source, *row.table, row.table->key, row.table->Pick(row.table->key, row.cells));
   DAYBOOK_RETURN_IF_ERROR(BeginExclusive(batch.database).status());
   postgres::Array names;
   names.Add(name);
   DAYBOOK_RETURN_IF_ERROR(batch.AddWaiting(names));
-  if (batch.changes.empty())
-    return absl::NotFoundError(Describe(name) + " is not waiting. Run daybook-tables collisions");
+  if (batch.changes.empty()) return DecideWritten(batch, batch.Add(std::move(row)), out);
   const Change& change = batch.changes.front();
   if (change.is_deleted)
     return absl::FailedPreconditionError(
@@ -174,9 +225,7 @@ absl::Status Decide(Batch& batch, const std::string& name, std::ostream& out) {
   DAYBOOK_RETURN_IF_ERROR(same_as.empty() ? DecideValues(batch, change, daybook::FlagValue(FLAGS_set))
                                           : DecideSameAs(batch, change, same_as));
   const Value overrides = same_as.empty() ? Json(change.mapping().overrides) : Value();
-  DAYBOOK_RETURN_IF_ERROR(batch.database.Execute(
-      "INSERT INTO daybook_tables.decisions (author, name, same_as, overrides) VALUES ($1, $2, $3, $4)",
-      {Author(), name, overrides ? Value() : Json(change.mapping().target), overrides}));
+  DAYBOOK_RETURN_IF_ERROR(Record(batch, change, overrides));
   DAYBOOK_RETURN_IF_ERROR(batch.Apply());
   if (change.waits() && change.wait.reason != kParent) {
     return absl::FailedPreconditionError(
@@ -232,7 +281,7 @@ absl::Status Resolve(const std::vector<std::string>& arguments, std::ostream& ou
   DAYBOOK_ASSIGN_OR_RETURN(const auto key,
                            apply::ParseKey(destination.database, table, {arguments.begin() + 2, arguments.end()}));
   apply::Batch batch{destination.database, destination.schema};
-  return apply::Decide(batch, apply::NameOf(arguments[0], table, table.key, key), out);
+  return apply::Decide(batch, {.table = &table, .source = arguments[0], .cells = table.RowWithKey(key)}, out);
 }
 
 }  // namespace tables

@@ -11,12 +11,15 @@
 #include "consolidation/apply/apply.h"
 #include "consolidation/apply/batch.h"
 #include "consolidation/apply/destination.h"
+#include "consolidation/apply/duplicates.h"
 #include "consolidation/apply/equal_rows.h"
 #include "consolidation/apply/loose.h"
+#include "consolidation/apply/nested_sets.h"
 #include "consolidation/apply/trees.h"
 #include "consolidation/coverage.h"
 #include "consolidation/plan.h"
 #include "consolidation/references/questions.h"
+#include "consolidation/scan.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -38,24 +41,6 @@ Values NameBounds(const std::string& source, const Table& table, const Columns& 
   std::string prefix = NameOf(source, table, key, {});
   prefix.pop_back();
   return {prefix + ",", prefix + "-"};
-}
-
-// Passes a query's rows to `visit`, in batches whose size adapts to that of the rows.
-absl::Status Scan(Connection& database, const std::string& sql, const Values& parameters, std::size_t columns,
-                  absl::FunctionRef<absl::Status(std::vector<Values>)> visit) {
-  DAYBOOK_RETURN_IF_ERROR(database.Execute("DECLARE scan NO SCROLL CURSOR FOR " + sql, parameters));
-  for (std::size_t count = 16;;) {
-    DAYBOOK_ASSIGN_OR_RETURN(const auto result, database.Query(absl::StrCat("FETCH ", count, " FROM scan")));
-    if (result.size() == 0) return database.Execute("CLOSE scan");
-    std::vector<Values> rows;
-    std::size_t bytes = 1;
-    for (int row = 0; row < result.size(); ++row) {
-      for (const Value& value : rows.emplace_back(ValuesAt(result, row, 0, columns)))
-        bytes += value ? value->size() : 0;
-    }
-    count = std::min({2 * count, kBatchRows, count * kBatchBytes / bytes + 1});
-    DAYBOOK_RETURN_IF_ERROR(visit(std::move(rows)));
-  }
 }
 
 Columns AlteredColumns(const Change& change, const Values& actual) {
@@ -108,14 +93,13 @@ class Verifier {
     DAYBOOK_RETURN_IF_ERROR(CheckCatalogs(sources));
     for (const auto& [name, table] : destination_.schema) {
       owned_ = 0;
+      DAYBOOK_ASSIGN_OR_RETURN(rebuilt_, CheckRebuiltSet(destination_.database, table));
       for (auto& [source, database] : sources) {
         DAYBOOK_RETURN_IF_ERROR(
             daybook::Annotate(CheckTable(source, database, table), absl::StrCat(source, " ", name)));
       }
       DAYBOOK_ASSIGN_OR_RETURN(const auto all, destination_.database.Query("SELECT count(*) FROM " + table.sql));
-      DAYBOOK_ASSIGN_OR_RETURN(const std::int64_t broken, CountBrokenTrees(destination_.database, table));
-      if (broken > 0)
-        Report("altered", Json(Values{name}), absl::StrCat(": trees that the application must rebuild: ", broken));
+      DAYBOOK_RETURN_IF_ERROR(daybook::Annotate(CheckRules(sources, table), name));
       const std::int64_t others = all.number(0, 0) - owned_;
       if (others < 0)
         Report("missing", Json(Values{name}),
@@ -124,8 +108,13 @@ class Verifier {
            << " from elsewhere\n";
     }
     if (counts_["kept"] > 0) out_ << "Deleted rows that a decision keeps: " << counts_["kept"] << ".\n";
-    out_ << "Rows compared: " << compared_ << ". Altered: " << counts_["altered"] << ". Missing: " << counts_["missing"]
-         << ". Surplus: " << counts_["surplus"] << "." << std::endl;
+    out_ << kUnchecked << "Rows compared: " << compared_ << ". Altered: " << counts_["altered"]
+         << ". Missing: " << counts_["missing"] << ". Surplus: " << counts_["surplus"] << "." << std::endl;
+    return Outcome();
+  }
+
+ private:
+  absl::Status Outcome() {
     if (counts_["unplanned"] > 0) {
       return absl::DataLossError(
           "the sources have tables, columns or foreign keys that the plan lacks. Run plan again to carry or skip them, "
@@ -135,6 +124,18 @@ class Verifier {
       return absl::DataLossError(
           "likely references are copied unchanged, and can point to the wrong rows. Run plan again with an answer for "
           "each undecided line, and restart the service with it");
+    }
+    if (differences_ == 0 && counts_["broken"] > 0) {
+      return absl::DataLossError(
+          "the positions in a tree contradict its parents. Stop the service at the end of the merge, let the "
+          "application rebuild the table's trees in the destination, and run verify again");
+    }
+    if (differences_ == 0 && !waivers_.empty()) {
+      return absl::DataLossError(absl::StrCat(
+          "the destination repeats what each source has once, which can break the application. Correct the rows of "
+          "each duplicated line. Or run plan with those of these entries that the application allows, and restart the "
+          "service with it: --unique=",
+          absl::StrJoin(waivers_, ",")));
     }
     if (differences_ == 0) return absl::OkStatus();
     std::string advice =
@@ -149,7 +150,21 @@ class Verifier {
     return absl::DataLossError(advice);
   }
 
- private:
+  absl::Status CheckRules(std::map<std::string, Connection>& sources, const Table& table) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::int64_t miscounted, CountBrokenTrees(destination_.database, table));
+    if (const std::int64_t broken = std::max(miscounted, rebuilt_.broken_trees); broken > 0) {
+      ++counts_["broken"];
+      out_ << "broken: " << table.name << ": trees that the application must rebuild: " << broken << "\n";
+    }
+    DAYBOOK_ASSIGN_OR_RETURN(const auto duplicates, FindDuplicates(destination_.database, sources, table));
+    for (const Duplicate& duplicate : duplicates) {
+      const bool fails = duplicate.is_recognized || destination_.plan.version() >= kPlanVersionWithQuestions;
+      out_ << (fails ? "duplicated: " : "not verified: ") << duplicate.text << "\n";
+      if (fails) waivers_.push_back(duplicate.subject + "=none");
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status CheckCatalogs(std::map<std::string, Connection>& sources) {
     for (auto& [source, database] : sources) {
       DAYBOOK_ASSIGN_OR_RETURN(const auto omissions, FindOmissions(database, destination_.plan));
@@ -160,7 +175,7 @@ class Verifier {
     }
     std::set<std::string> reported;
     for (auto& [source, database] : sources) {
-      DAYBOOK_ASSIGN_OR_RETURN(const auto questions, FindQuestions(&database, destination_.plan));
+      DAYBOOK_ASSIGN_OR_RETURN(const auto questions, FindQuestions(&database, destination_.plan, Extent::kAllRows));
       for (const Question& question : questions) {
         const std::string kind = MustBeDecided(question) ? "undecided" : "not verified";
         if (!reported.insert(kind + question.subject).second) continue;
@@ -174,7 +189,7 @@ class Verifier {
 
   // A guess must not fail a correct installation whose plan asked no questions.
   bool MustBeDecided(const Question& question) const {
-    if (destination_.plan.version() >= kPlanVersionWithQuestions) return question.evidence != Question::kValuesOnly;
+    if (destination_.plan.version() >= kPlanVersionWithQuestions) return true;
     // A proposal is TABLE or history:TABLE.
     const auto parent = destination_.schema.find(question.proposal.substr(question.proposal.find(':') + 1));
     const bool keeps_keys = parent != destination_.schema.end() && parent->second.key_origin->serials.empty();
@@ -197,7 +212,7 @@ class Verifier {
   absl::Status CheckTable(const std::string& source, Connection& database, const Table& table) {
     mapped_ = 0;
     DAYBOOK_RETURN_IF_ERROR(Scan(database, absl::StrCat("SELECT ", table.List(table.all), " FROM ", table.sql), {},
-                                 table.all.size(),
+                                 static_cast<int>(table.all.size()),
                                  [&](std::vector<Values> rows) { return Compare(source, table, std::move(rows)); }));
     DAYBOOK_RETURN_IF_ERROR(CheckOrder(source, table));
     const Values range = NameBounds(source, table, table.key);
@@ -233,7 +248,8 @@ class Verifier {
         continue;
       }
       DAYBOOK_RETURN_IF_ERROR(NormalizeJson(destination_.database, change, actual[i]));
-      const Columns altered = AlteredColumns(change, actual[i]);
+      Columns altered = AlteredColumns(change, actual[i]);
+      std::erase_if(altered, [&](std::size_t index) { return std::ranges::count(rebuilt_.positions, index) > 0; });
       if (altered.empty()) continue;
       if (!is_own) {
         DAYBOOK_ASSIGN_OR_RETURN(const bool is_by_rule, IsMergedByRule(destination_.database, change));
@@ -286,6 +302,8 @@ class Verifier {
   Destination& destination_;
   std::ostream& out_;
   std::map<std::string, std::int64_t> counts_;
+  std::vector<std::string> waivers_;  // the entries of --unique that would accept the duplicates
+  RebuiltSet rebuilt_;                // of the current table
   std::int64_t differences_ = 0;
   std::size_t compared_ = 0;
   std::int64_t mapped_ = 0;  // the rows of the current source and table that the key map marks as written

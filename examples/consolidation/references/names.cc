@@ -138,6 +138,22 @@ std::vector<const v1::Table*> NamedAfter(const v1::Plan& plan, const v1::Table& 
   return namesakes.size() == 1 || by_match.empty() ? namesakes : by_match.rbegin()->second;
 }
 
+std::string RootOf(const std::string& word) {
+  const std::string singular = absl::StrReplaceAll(word, {{"people", "person"}, {"children", "child"}});
+  return singular.substr(0, singular.find_last_not_of("eisy") + 1);
+}
+
+std::set<std::string> RootsOfNames(const v1::Plan& plan) {
+  std::set<std::string> roots;
+  for (const v1::Table& table : plan.tables()) {
+    const std::vector<std::string> words = WordsOf(BareName(table.name()));
+    for (std::size_t first = 0; first < words.size(); ++first)
+      roots.insert({RootOf(words[first]), RootOf(Joined(words, first))});
+    for (const v1::Reference& reference : table.references()) roots.insert(RootOf(StemOf(reference.columns(0))));
+  }
+  return roots;
+}
+
 bool HoldsContentTypes(const v1::Table& table) {
   const auto names_object = [&](const v1::Column& column) {
     return IsNamedLikeReference(column.name()) && !Lists(table.primary_key(), column.name());

@@ -3,6 +3,7 @@
 #define DAYBOOK_CONSOLIDATION_REFERENCES_NAMES_H_
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,11 @@ bool IsNamedLikeRelative(const std::string& name);
 
 // Returns the tables that best match a name such as page_id, which occurs in `child`.
 std::vector<const v1::Table*> NamedAfter(const v1::Plan& plan, const v1::Table& child, const std::string& name);
+
+// Returns what the singular and the plural of a word share.
+std::string RootOf(const std::string& word);
+// Returns the roots of the words for which NamedAfter could find a table.
+std::set<std::string> RootsOfNames(const v1::Plan& plan);
 
 // Returns whether a table holds Django's content types.
 bool HoldsContentTypes(const v1::Table& table);

@@ -1,8 +1,8 @@
 #include "consolidation/references/questions.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
-#include <numeric>
 #include <set>
 #include <utility>
 
@@ -18,6 +18,8 @@
 #include "consolidation/references/names.h"
 #include "consolidation/references/rules.h"
 #include "consolidation/references/sample.h"
+#include "consolidation/references/tree_shapes.h"
+#include "consolidation/references/values.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 
@@ -32,7 +34,13 @@ constexpr char kQuantityWords[] =
     "minutes month n num number numchild percent points position price priority qty quantity rank rating score seconds "
     "seq sequence size sort display state status threshold total version views votes weight width year";
 constexpr char kTypeWords[] = "type kind class model table ct ctype contenttype";
-constexpr std::size_t kDistinctValuesMin = 2;
+// The types that are carried as text, and that cannot hold keys.
+constexpr char kKeylessTypeWords[] =
+    "bit boolean box char cidr circle date datemultirange double geography geometry halfvec inet interval line lseg "
+    "macaddr macaddr8 money path point polygon real time timestamp tsmultirange tsquery tstzmultirange tsvector vector";
+constexpr char kUnreadPath[] = "/:rest";
+constexpr std::size_t kQuantityValuesMin = 3;
+constexpr double kCoincidenceMax = 1e-4;
 constexpr std::size_t kCandidatesShown = 4;
 
 bool CanHoldKeys(const v1::Column& column) {
@@ -40,6 +48,13 @@ bool CanHoldKeys(const v1::Column& column) {
   return IsNumber(column) ||
          (column.type() == v1::TEXT &&
           HasWord(type, "text character citext json jsonb hstore ltree uuid smallint integer bigint numeric"));
+}
+
+// Returns whether a column could hold keys in a form that no path reaches, such as XML or a composite type.
+bool HasOpaqueType(const v1::Column& column) {
+  if (column.type() == v1::FLOAT) return IsNamedLikeReference(column.name());
+  return column.sql_type() == "xml" ||
+         (column.as_text() && !CanHoldKeys(column) && !HasWord(column.sql_type(), kKeylessTypeWords));
 }
 
 const v1::Column& KeyOf(const v1::Table& table) { return *FindColumn(table, table.primary_key(0)); }
@@ -76,44 +91,6 @@ std::string NameInPath(const std::string& column, const std::string& path) {
   return name;
 }
 
-// Returns the length of a step if the values are materialized paths such as 0001 and 00010002, and otherwise 0.
-std::size_t StepLengthOf(const std::set<std::string>& values) {
-  std::size_t length = 0;
-  for (const std::string& value : values) {
-    if (value.find_first_not_of(kPathDigits) != std::string::npos) return 0;
-    length = std::gcd(length, value.size());
-  }
-  return length > 1 && values.begin()->starts_with('0') ? length : 0;
-}
-
-std::vector<std::string> LabelsOf(const std::string& path) {
-  return absl::StrSplit(path, absl::ByAnyChar("-,./;:|{}[] "), absl::SkipEmpty());
-}
-
-// Returns whether nearly all lists extend another value by one label.
-bool FormTree(const std::set<std::string>& values) {
-  std::set<std::vector<std::string>> paths;
-  for (const std::string& value : values) paths.insert(LabelsOf(value));
-  int children = 0, orphans = 0;
-  for (const auto& path : paths) {
-    if (path.size() > 1) ++(paths.contains({path.begin(), path.end() - 1}) ? children : orphans);
-  }
-  return children > 1 + 4 * orphans;
-}
-
-// A key has one depth, whereas positions repeat, as in 1.2.1.
-bool HasOneDepthPerLabel(const std::set<std::string>& values) {
-  std::map<std::string, int> depths;
-  for (const std::string& value : values) {
-    int depth = 0;
-    for (const std::string& label : LabelsOf(value)) {
-      if (depths.emplace(label, depth).first->second != depth) return false;
-      ++depth;
-    }
-  }
-  return true;
-}
-
 // Finds the questions about one table.
 class Examiner {
  public:
@@ -127,10 +104,10 @@ class Examiner {
       const bool is_foreign = absl::c_any_of(table_.references(), [&](const v1::Reference& reference) {
         return Lists(reference.columns(), column.name());
       });
+      const bool is_open = !is_foreign && !IsRenumbered(column) && !IsOwnKey(column) && CanHoldKeys(column);
+      if (is_open && !settled_.contains(column.name())) samples_[column.name()] = sampler_.Read(table_, column);
       if (!is_foreign) ExamineEncoding(column);
-      if (is_foreign || IsRenumbered(column) || IsOwnKey(column) || !CanHoldKeys(column))
-        settled_.insert(column.name());
-      if (!settled_.contains(column.name())) samples_[column.name()] = sampler_.Read(table_, column);
+      if (!is_open) settled_.insert(column.name());
     }
     for (const v1::LooseReference& reference : table_.loose_references()) {
       settled_.insert(reference.column() + reference.path());
@@ -146,6 +123,11 @@ class Examiner {
     for (const std::string& type_column : unpaired) ExamineUnpaired(type_column);
     for (const auto& [column, sample] : samples_) {
       ExamineRows(column, sample);
+      if (sample.has_unread_paths) {
+        Ask({"references", column + kUnreadPath, "",
+             "it has too many paths, or too deep ones, to examine all. Declare its keys, and choose none for the rest",
+             Question::kLikely});
+      }
       for (const auto& [path, seen] : sample.paths) {
         if (!settled_.contains(column + path)) ExamineScalars(*FindColumn(table_, column), path, seen);
       }
@@ -169,9 +151,11 @@ class Examiner {
   void ExamineEncoding(const v1::Column& column) {
     if (HasRule(table_, column.name(), "")) return;
     const bool is_session = column.name() == "session_data" && FindColumn(table_, "session_key") != nullptr;
-    if (!is_session && !sampler_.IsEncoded(table_, column)) return;
-    Ask({"references", column.name(), "",
-         "its values are encoded, so keys in them cannot be translated. Skip the table, or choose none",
+    if (!is_session && !HasOpaqueType(column) && !sampler_.IsEncoded(table_, column)) return;
+    // The answer must not also decide the paths that could be read.
+    const bool has_paths = samples_.contains(column.name()) && samples_.at(column.name()).paths.size() > 1;
+    Ask({"references", column.name() + (has_paths ? kUnreadPath : ""), "",
+         "it has values that cannot be examined or translated. Skip the table or the column, or choose none",
          Question::kLikely});
   }
 
@@ -313,8 +297,8 @@ class Examiner {
     if (tree != nullptr && settled_.insert(left->name()).second) {
       if (sampler_.HasOneRowWith(table_, left->name(), 1)) {
         Ask({"trees", tree->name(), "",
-             "it numbers a nested set with a single root, and roots cannot be joined. Choose numbers if the "
-             "application allows one root for each source, or if you will move them under one afterwards"});
+             "it numbers a nested set with a single root. Choose numbers. If the application needs a single root, you "
+             "must then move one root below the other, as verify explains"});
       }
       Ask({"trees", tree->name(), "numbers", "it numbers the trees of a nested set"});
     }
@@ -508,14 +492,22 @@ class Examiner {
     Ask({"references", subject, "", "its name suggests " + CandidateNames(named) + unless, Question::kLikely});
   }
 
-  // A link can lead to another site, and its number can be a year or a page, so this proposes nothing.
-  void ExamineLink(const std::string& subject, const std::string& name, const Scalars& seen) {
-    Candidates named = NamedAfter(plan_, table_, name);
+  // A link can lead to another site, and a number in prose can be a year or a page, so they get no proposal. A file
+  // keeps its name, because the merge does not rename files.
+  void ExamineMention(const std::string& subject, const std::string& step, const Scalars& seen) {
+    Candidates named = NamedAfter(plan_, table_, step.substr(step.find(':') + 1));
     std::erase_if(named, [&](const v1::Table* parent) {
       return !CanGetNewKeys(parent) || sampler_.CountKeys(*parent, seen.integers) == 0;
     });
-    if (!named.empty())
-      Ask({"references", subject, "", "its links seem to have keys of " + CandidateNames(named), Question::kLikely});
+    if (named.empty()) return;
+    const std::string keys = " to have keys of " + CandidateNames(named);
+    if (step.starts_with("file:")) {
+      return Ask({"references", subject, "none",
+                  "its file names seem" + keys + ". Choose that table only if you rename the files",
+                  Question::kLikely});
+    }
+    Ask({"references", subject, "", (step.starts_with("url:") ? "its links seem" : "its text seems") + keys,
+         Question::kLikely});
   }
 
   void ExamineScalars(const v1::Column& column, const std::string& path, const Scalars& seen) {
@@ -523,7 +515,7 @@ class Examiner {
     const std::string subject = column.name() + path;
     const std::string name = NameInPath(column.name(), path);
     const std::string last = path.empty() ? name : path.substr(path.rfind('/') + 1);
-    if (last.starts_with("url:")) return ExamineLink(subject, last.substr(last.find(':') + 1), seen);
+    if (last.starts_with("url:") || !MentionedWord(path).empty()) return ExamineMention(subject, last, seen);
     const bool has_numbers = HasWord(column.sql_type(), "smallint integer bigint numeric");
     if (column.sql_type().ends_with("ltree") ||
         (seen.are_integers() && !IsNumber(column) && HasWord(name, "path mpath lineage hierarchy")))
@@ -534,7 +526,8 @@ class Examiner {
     const bool can_get_integers =
         path.empty() ? has_numbers || (is_named && samples_.at(subject).paths.size() == 1) : seen.has_null;
     if (!(seen.empty() ? can_get_integers : has_integers)) return;
-    if (!is_named && (IsCountOrOrder(name) || (IsNumber(column) && seen.lists > 0))) return;
+    if (!is_named && IsNumber(column) && seen.lists > 0) return;
+    if (!is_named && IsCountOrOrder(name)) return ExamineQuantity(subject, seen);
     if (!row_type_.empty() && (path == "/pk" || path == "/id"))
       return Ask({"references", subject, "@" + row_type_, "it looks like the key of a serialized row"});
 
@@ -552,11 +545,26 @@ class Examiner {
       AskAboutPaths(subject, seen);
     } else if (named.empty() && (has_numbers || !seen.empty()) && (is_named || !HasWord(name, kQuantityWords))) {
       ExamineValues(subject, seen, is_likely ? Question::kLikely : Question::kValuesOnly);
+    } else if (named.empty()) {
+      ExamineQuantity(subject, seen);
     }
   }
 
+  // Values can outweigh a name if the keys are too sparse to be hit by chance.
+  void ExamineQuantity(const std::string& subject, const Scalars& seen) {
+    std::set<std::int64_t> values = seen.integers;
+    std::erase_if(values, [](std::int64_t value) { return value < 1; });
+    if (values.size() < kQuantityValuesMin || std::cmp_equal(*values.rbegin(), values.size())) return;
+    Candidates holders = sampler_.TablesWith(values);
+    std::erase_if(holders, [&](const v1::Table* table) {
+      return !CanGetNewKeys(table) || sampler_.CountKeys(*table, values) < values.size() ||
+             std::pow(sampler_.KeyDensity(*table, *values.rbegin()), values.size()) > kCoincidenceMax;
+    });
+    if (holders.empty()) return;
+    Ask({"references", subject, "", "all its values are keys of " + CandidateNames(holders), Question::kValuesOnly});
+  }
+
   void ExamineValues(const std::string& subject, const Scalars& seen, Question::Evidence evidence) {
-    if (evidence == Question::kValuesOnly && seen.integers.size() < kDistinctValuesMin) return;
     Candidates holders = sampler_.TablesWith(seen.integers);
     std::erase_if(holders, [](const v1::Table* table) { return !CanGetNewKeys(table); });
     if (evidence == Question::kValuesOnly && holders.empty()) return;
@@ -593,8 +601,8 @@ std::string Question::Text() const {
   return absl::StrCat("--", setting, "=", subject, "=", proposal.empty() ? "?" : proposal, " (", reason, ")");
 }
 
-absl::StatusOr<std::vector<Question>> FindQuestions(postgres::Connection* source, const v1::Plan& plan) {
-  Sampler sampler(source, plan);
+absl::StatusOr<std::vector<Question>> FindQuestions(postgres::Connection* source, const v1::Plan& plan, Extent extent) {
+  Sampler sampler(source, plan, extent);
   std::vector<Question> found;
   for (const v1::Table& table : plan.tables()) {
     Examiner(plan, table, sampler, found).Run();
@@ -609,7 +617,7 @@ absl::StatusOr<std::vector<Question>> FindQuestions(postgres::Connection* source
 }
 
 absl::StatusOr<std::string> AskQuestions(postgres::Connection& source, const Selection& given, v1::Plan& plan) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto questions, FindQuestions(&source, plan));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto questions, FindQuestions(&source, plan, Extent::kSample));
   const std::map<std::string, std::vector<std::string>> before = {{"references", given.references},
                                                                   {"trees", given.trees},
                                                                   {"types", given.types},
@@ -649,7 +657,7 @@ absl::Status CheckAnswered(const v1::Plan& plan) {
         absl::StrJoin(plan.open_questions(), "; "));
   }
   if (plan.version() >= kPlanVersionWithQuestions) return absl::OkStatus();
-  DAYBOOK_ASSIGN_OR_RETURN(const auto questions, FindQuestions(nullptr, plan));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto questions, FindQuestions(nullptr, plan, Extent::kSample));
   std::vector<std::string> subjects;
   for (const Question& question : questions) subjects.push_back(question.subject);
   daybook::Log(daybook::LogLevel::kWarning,

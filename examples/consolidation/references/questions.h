@@ -6,10 +6,16 @@
 
 #include "absl/status/statusor.h"
 #include "consolidation/postgres.h"
+#include "consolidation/references/sample.h"
 #include "consolidation/schema.h"
 #include "tables/v1/plan.pb.h"
 
 namespace tables {
+
+// What neither `plan` nor `verify` can know.
+inline constexpr char kUnchecked[] =
+    "Not checked: keys that neither a name nor their values reveal, keys outside the database, and rules of the "
+    "application other than single rows, roots and flags, and unique names.\n";
 
 // A likely reference, a tree or a type that a plan neither translates nor ignores.
 struct Question {
@@ -25,8 +31,8 @@ struct Question {
   std::string Text() const;
 };
 
-// Judges a checked plan by its names, and by samples of the source unless that is null.
-absl::StatusOr<std::vector<Question>> FindQuestions(postgres::Connection* source, const v1::Plan& plan);
+// Judges a checked plan by its names, and by the values of the source unless that is null.
+absl::StatusOr<std::vector<Question>> FindQuestions(postgres::Connection* source, const v1::Plan& plan, Extent extent);
 
 // Records the open questions in the plan. Returns them as text, with the settings that accept all proposals.
 absl::StatusOr<std::string> AskQuestions(postgres::Connection& source, const Selection& given, v1::Plan& plan);

@@ -70,6 +70,15 @@ std::string CheckTree(const v1::Table& table) {
   return fits ? "" : " must be an integer for the rule numbers, and text for roots and branches.";
 }
 
+std::string CheckUnique(const v1::Table& table, const v1::Uniqueness& decision) {
+  if (FindColumn(table, decision.column()) == nullptr) return " names no captured column.";
+  for (const std::string& scope : decision.per()) {
+    if (scope == decision.column() || FindColumn(table, scope) == nullptr)
+      return " has the scope \"" + scope + "\", which must be another captured column.";
+  }
+  return "";
+}
+
 }  // namespace
 
 void AddReferenceRule(const v1::Plan& schema, v1::Table& table, const v1::Column& column, const std::string& path,
@@ -113,6 +122,16 @@ absl::Status AddTreeRule(v1::Table& table, const std::string& column, const std:
   return absl::OkStatus();
 }
 
+absl::Status AddUniqueRule(v1::Table& table, const std::string& column, const std::string& rule) {
+  if (rule != "none" && !rule.starts_with("per:"))
+    return absl::InvalidArgumentError("--unique must list TABLE.COLUMN=per:COLUMN[+COLUMN] or TABLE.COLUMN=none");
+  v1::Uniqueness& added = *table.add_unique();
+  added.set_column(column);
+  if (rule == "none") return absl::OkStatus();
+  for (const auto scope : absl::StrSplit(rule.substr(rule.find(':') + 1), '+')) added.add_per(std::string(scope));
+  return absl::OkStatus();
+}
+
 absl::Status AddTypeRules(v1::Plan& plan, const std::vector<std::string>& entries) {
   std::map<std::string, std::string> tables;
   for (const std::string& entry : entries) {
@@ -143,6 +162,8 @@ void CheckReferenceRules(v1::Plan& plan, std::vector<std::string>& problems) {
     for (v1::LooseReference& reference : *table.mutable_loose_references())
       report(absl::StrCat(table.name(), ".", reference.column(), reference.path()), CheckLoose(plan, table, reference));
     if (table.has_tree()) report(table.name() + "." + table.tree().column(), CheckTree(table));
+    for (const v1::Uniqueness& decision : table.unique())
+      report("--unique=" + table.name() + "." + decision.column(), CheckUnique(table, decision));
   }
 }
 

@@ -1,4 +1,4 @@
-// A plan's loose references, types and trees.
+// A plan's loose references, types, trees and decisions on uniqueness.
 #ifndef DAYBOOK_CONSOLIDATION_REFERENCES_RULES_H_
 #define DAYBOOK_CONSOLIDATION_REFERENCES_RULES_H_
 
@@ -13,10 +13,11 @@ namespace tables {
 // The digits of a materialized path.
 inline constexpr char kPathDigits[] = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
-// Record the entries of --references, --trees and --types. `schema` has the source's foreign keys.
+// Record the entries of --references, --trees, --unique and --types. `schema` has the source's foreign keys.
 void AddReferenceRule(const v1::Plan& schema, v1::Table& table, const v1::Column& column, const std::string& path,
                       const std::string& target);
 absl::Status AddTreeRule(v1::Table& table, const std::string& column, const std::string& rule);
+absl::Status AddUniqueRule(v1::Table& table, const std::string& column, const std::string& rule);
 absl::Status AddTypeRules(v1::Plan& plan, const std::vector<std::string>& entries);
 
 // Qualifies the names of tables, and appends what is wrong.

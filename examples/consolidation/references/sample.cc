@@ -1,7 +1,9 @@
 #include "consolidation/references/sample.h"
 
+#include <algorithm>
 #include <functional>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -10,6 +12,7 @@
 #include "consolidation/references/names.h"
 #include "consolidation/references/rules.h"
 #include "consolidation/references/values.h"
+#include "consolidation/scan.h"
 
 namespace tables {
 namespace {
@@ -19,6 +22,10 @@ using postgres::Quote;
 constexpr std::size_t kSampledKeysMax = 100;
 constexpr std::size_t kSampledPathsMax = 10'000;
 constexpr std::size_t kShortValueMax = 255;
+constexpr std::size_t kShortValuesMin = 1000;
+constexpr std::size_t kSampledValueBytesMax = 1 << 20;
+constexpr std::size_t kRememberedValuesMax = 100'000;
+constexpr std::int64_t kDensityProbes = 50;
 
 constexpr char kReadableSql[] = R"sql(
 SELECT nspname || '.' || relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
@@ -39,9 +46,11 @@ SELECT DISTINCT value FROM (
   FROM (SELECT left($0::text, 1 << 20) COLLATE "C" AS value FROM $1 sampled) cut) counted
 WHERE bytes <= 8 << 20 AND value <> '')sql";
 
-// Matches pickles as bytes and in base64, Django's signed and XML documents, and PHP's serialized values.
-constexpr char kEncodedPattern[] =
-    R"(^(\\x800[2-5]|gA([JN][A-Za-z0-9]|[SW]V)[A-Za-z0-9+/=]+$|\.eJ|<\?xml.*<django-objects|a:\d+:\{|O:\d+:"))";
+// Matches pickles, Django's signed values, XML, PHP's serialized values, and the base64 of JSON, zlib, gzip and Fernet.
+constexpr char kEncodedPattern[] = R"(^(gA([JN][A-Za-z0-9]|[SW]V)[A-Za-z0-9+/=]+$|\.eJ|<\?xml|a:\d+:\{|O:\d+:"|)"
+                                   R"((eyJ|W3si|eJ[w-z]|eN[o-r]|H4sI|gAAAAA)[\w+/=.:-]{16,}$))";
+// Matches no bytes, PNG, JPEG, GIF, PDF and RIFF.
+constexpr char kMediaPattern[] = R"(^\\x($|89504e47|ffd8ff|47494638|25504446|52494646))";
 
 // Returns a subquery, whose parameter is the table's name.
 std::string SampledRows(const v1::Table& table, const std::string& columns) {
@@ -71,8 +80,54 @@ void CountScalar(const std::string& scalar, Scalars& seen) {
 
 }  // namespace
 
-Sampler::Sampler(postgres::Connection* source, const v1::Plan& plan)
-    : source_(source), plan_(plan), readable_(Query(kReadableSql)) {}
+Sampler::Sampler(postgres::Connection* source, const v1::Plan& plan, Extent extent)
+    : source_(source),
+      plan_(plan),
+      extent_(extent),
+      roots_of_names_(RootsOfNames(plan)),
+      readable_(Query(kReadableSql)) {}
+
+std::string Sampler::Rows(const v1::Table& table, const std::string& columns) const {
+  if (extent_ == Extent::kSample) return SampledRows(table, columns);
+  return absl::Substitute("(SELECT $0 FROM $1 WHERE $$1::text <> '')", columns, SqlName(table));
+}
+
+void Sampler::ScanValues(const v1::Table& table, const std::string& expression,
+                         absl::FunctionRef<void(const std::string&)> visit) {
+  if (source_ == nullptr || !status_.ok()) return;
+  absl::flat_hash_set<std::size_t> seen;
+  const std::string sql =
+      absl::Substitute("SELECT value FROM (SELECT $0::text AS value FROM $1 sampled) cells WHERE value <> ''",
+                       expression, SqlName(table));
+  status_ = postgres::Scan(*source_, sql, {}, 1, [&](const postgres::Rows& rows) {
+    for (const auto& row : rows) {
+      const std::size_t hash = std::hash<std::string>()(*row.front());
+      if (seen.contains(hash)) continue;
+      if (seen.size() < kRememberedValuesMax) seen.insert(hash);
+      visit(*row.front());
+    }
+    return absl::OkStatus();
+  });
+}
+
+bool Sampler::CanHoldKeys(const std::string& path) const {
+  const std::string word = MentionedWord(path);
+  return word.empty() || roots_of_names_.contains(RootOf(word));
+}
+
+bool Sampler::AddValue(const v1::Column& column, const std::string& value, ColumnSample& sample) const {
+  sample.has_arrays |= value.starts_with('[');
+  const auto count = [&](const std::string& path, const std::string& scalar) {
+    if (!CanHoldKeys(path)) return scalar;
+    if (sample.paths.size() < kSampledPathsMax || sample.paths.contains(path)) {
+      CountScalar(scalar, sample.paths[path]);
+    } else {
+      sample.has_unread_paths |= scalar.find_first_of("0123456789") != std::string::npos;
+    }
+    return scalar;
+  };
+  return RewriteScalars(column, value, count).has_value();
+}
 
 std::set<std::string> Sampler::Query(const std::string& sql, const std::vector<postgres::Value>& parameters) {
   if (source_ == nullptr || !status_.ok()) return {};
@@ -91,13 +146,16 @@ ColumnSample Sampler::Read(const v1::Table& table, const v1::Column& column) {
   const std::string sql = absl::Substitute(kSampledValuesSql, name, SampledRows(table, name));
   for (const std::string& value : Query(sql, {SqlName(table)})) {
     if (value.size() <= kShortValueMax) sample.short_values.insert(value);
-    sample.has_arrays |= value.starts_with('[');
-    RewriteScalars(column, value, [&](const std::string& path, const std::string& scalar) {
-      if (sample.paths.size() < kSampledPathsMax || sample.paths.contains(path))
-        CountScalar(scalar, sample.paths[path]);
-      return scalar;
-    });
+    if (!AddValue(column, value, sample) && value.size() < kSampledValueBytesMax) sample.has_unread_paths = true;
   }
+  const bool has_enough = IsNumber(column) && sample.paths.at("").integers.size() == kSampledKeysMax;
+  if (extent_ == Extent::kSample || has_enough) return sample;
+  sample.paths = {{"", {}}};
+  ScanValues(table, "sampled." + name, [&](const std::string& value) {
+    if (value.size() <= kShortValueMax && sample.short_values.size() < kShortValuesMin)
+      sample.short_values.insert(value);
+    if (!AddValue(column, value, sample)) sample.has_unread_paths = true;
+  });
   return sample;
 }
 
@@ -122,7 +180,7 @@ std::set<std::string> Sampler::Types(const v1::Table& table, const std::string& 
     WHERE name <> '')sql";
   const std::string name = TypeNameSql(table, type_column);
   if (name.empty()) return {};
-  const std::string rows = SampledRows(table, Quote(type_column) + ", " + Quote(column));
+  const std::string rows = Rows(table, Quote(type_column) + ", " + Quote(column));
   return Query(absl::Substitute(kSql, name, Quote(type_column), rows, Quote(column)), {SqlName(table)});
 }
 
@@ -131,28 +189,34 @@ std::map<std::string, std::set<std::string>> Sampler::TypesByPath(const v1::Tabl
                                                                   const v1::Column& column) {
   const std::string name = TypeNameSql(table, type_column);
   if (name.empty()) return {};
-  const std::string sql = absl::Substitute(
-      kSampledValuesSql, absl::StrCat("(", name, " || chr(10) || sampled.", Quote(column.name()), "::text)"),
-      SampledRows(table, Quote(type_column) + ", " + Quote(column.name())));
+  const std::string typed = absl::StrCat("(", name, " || chr(10) || sampled.", Quote(column.name()), "::text)");
   std::map<std::string, std::set<std::string>> types;
-  for (const std::string& value : Query(sql, {SqlName(table)})) {
+  const auto add = [&](const std::string& value) {
     const std::size_t end = value.find('\n');
     RewriteScalars(column, value.substr(end + 1), [&](const std::string& path, const std::string& scalar) {
       Scalars seen;
-      CountScalar(scalar, seen);
+      if (CanHoldKeys(path)) CountScalar(scalar, seen);
       if (!seen.integers.empty() && types.size() < kSampledPathsMax) types[path].insert(value.substr(0, end));
       return scalar;
     });
+  };
+  if (extent_ == Extent::kAllRows) {
+    ScanValues(table, typed, add);
+    return types;
   }
+  const std::string rows = SampledRows(table, Quote(type_column) + ", " + Quote(column.name()));
+  for (const std::string& value : Query(absl::Substitute(kSampledValuesSql, typed, rows), {SqlName(table)})) add(value);
   return types;
 }
 
 bool Sampler::IsEncoded(const v1::Table& table, const v1::Column& column) {
-  if (!readable_.contains(table.name()) || (column.sql_type() != "text" && column.sql_type() != "bytea")) return false;
-  const std::string rows = SampledRows(table, "substr(" + Quote(column.name()) + ", 1, 80)::text AS head");
-  return !Query("SELECT 1 FROM " + rows + R"( sampled WHERE head COLLATE "C" ~ $2 LIMIT 1)",
-                {SqlName(table), kEncodedPattern})
-              .empty();
+  const bool is_binary = column.sql_type() == "bytea";
+  const bool is_text = !column.as_text() && HasWord(column.sql_type(), "text character");
+  if (!readable_.contains(table.name()) || (!is_binary && !is_text)) return false;
+  const std::string rows = Rows(table, "substr(" + Quote(column.name()) + ", 1, 80)::text AS head");
+  const std::string sql = absl::StrCat("SELECT 1 FROM ", rows, R"( sampled WHERE head COLLATE "C" )",
+                                       is_binary ? "!~" : "~", " $2 LIMIT 1");
+  return !Query(sql, {SqlName(table), is_binary ? kMediaPattern : kEncodedPattern}).empty();
 }
 
 bool Sampler::HasSequence(const v1::Table& table, const std::string& column) {
@@ -174,6 +238,13 @@ std::size_t Sampler::CountKeys(const v1::Table& table, const std::set<std::int64
   return Query(absl::Substitute("SELECT $0 FROM $1 WHERE $0 IN ($2)", Quote(table.primary_key(0)), SqlName(table),
                                 absl::StrJoin(keys, ",")))
       .size();
+}
+
+double Sampler::KeyDensity(const v1::Table& table, std::int64_t highest) {
+  std::set<std::int64_t> probes;
+  const std::int64_t step = std::max<std::int64_t>(highest / kDensityProbes, 1);
+  for (std::int64_t probe = highest; probe > 0; probe -= step) probes.insert(probe);
+  return static_cast<double>(CountKeys(table, probes) + 1) / static_cast<double>(probes.size() + 1);
 }
 
 std::vector<const v1::Table*> Sampler::TablesWith(const std::set<std::int64_t>& keys) {

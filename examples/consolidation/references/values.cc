@@ -18,6 +18,8 @@ namespace {
 constexpr std::size_t kNowhere = std::string::npos;
 constexpr std::size_t kJsonDepthMax = 256;
 constexpr std::size_t kLinkBytesMax = 2000;
+constexpr std::size_t kFileNameBytesMax = 255;
+constexpr std::size_t kSeparatorBytesMax = 3;
 constexpr char kDigits[] = "0123456789";
 constexpr char kJsonSpace[] = " \t\r\n";
 
@@ -167,6 +169,45 @@ std::string MentionStep(const std::string& text, const Token& number) {
   return "";
 }
 
+// Returns where the key begins in a text such as Order:7, and otherwise 0.
+std::size_t KeyAfterType(const std::string& text) {
+  const std::size_t mark = text.find_last_not_of(kDigits);
+  const bool has_type = mark != kNowhere && mark != 0 && mark + 1 < text.size() &&
+                        (text[mark] == ':' || text[mark] == '#') && text.find_first_of("0123456789 /\n") > mark;
+  return has_type ? mark + 1 : 0;
+}
+
+// Returns the letters before `end` in lower case, after skipping a short separator.
+Token LettersBefore(const std::string& text, std::size_t end) {
+  const std::size_t first = end - std::min(end, kSeparatorBytesMax);
+  while (end > first && std::string_view(" #:=._-/(").find(text[end - 1]) != kNowhere) --end;
+  std::size_t begin = end;
+  while (begin > 0 && absl::ascii_isalpha(text[begin - 1])) --begin;
+  return {begin, absl::AsciiStrToLower(text.substr(begin, end - begin))};
+}
+
+// Returns whether the word that continues at `at` ends like a file's name.
+bool HasExtension(const std::string& text, std::size_t at) {
+  std::string_view rest = std::string_view(text).substr(at, kFileNameBytesMax);
+  rest = rest.substr(0, rest.find_first_of(" \t\r\n\"'<>)?#"));
+  const std::size_t dot = rest.rfind('.');
+  return dot != kNowhere && dot + 1 < rest.size() && rest.size() - dot <= 5 && absl::ascii_isalpha(rest[dot + 1]);
+}
+
+// Returns the step to a number in prose or in a file's name, as in "Order #7", "order no. 7" and invoice_7.pdf.
+std::string ProseStep(const std::string& text, const Token& number) {
+  const std::size_t end = number.begin + number.text.size();
+  if (absl::ascii_isalpha(text[end]) || (end == text.size() && KeyAfterType(text) > 0)) return "";
+  Token word = LettersBefore(text, number.begin);
+  const bool is_attached = word.begin + word.text.size() == number.begin;
+  for (const char* filler : {"id", "pk", "no", "nr", "number", "object"}) {
+    if (word.text == filler) word = LettersBefore(text, word.begin);
+  }
+  if (word.text.size() < 2) return "";
+  if (HasExtension(text, end)) return "/file:" + word.text;
+  return is_attached ? "" : "/text:" + word.text;
+}
+
 class Rewriter {
  public:
   explicit Rewriter(ScalarVisitor visit) : visit_(visit) {}
@@ -221,11 +262,9 @@ class Rewriter {
  private:
   // A prefix, as in Order:7, becomes a step.
   std::string Scalar(const std::string& path, const std::string& text) {
-    const std::size_t mark = text.find_last_not_of(kDigits);
-    if (mark == kNowhere || mark == 0 || mark + 1 == text.size() || (text[mark] != ':' && text[mark] != '#') ||
-        text.find_first_of("0123456789 /\n") < mark)
-      return visit_(path, text);
-    return text.substr(0, mark + 1) + visit_(path + PathStep("type:" + text.substr(0, mark)), text.substr(mark + 1));
+    const std::size_t key = KeyAfterType(text);
+    if (key == 0) return visit_(path, text);
+    return text.substr(0, key) + visit_(path + PathStep("type:" + text.substr(0, key - 1)), text.substr(key));
   }
 
   // Visits the integers in the block style that Rails writes.
@@ -306,7 +345,8 @@ class Rewriter {
     for (std::size_t at = 0; (at = text.find_first_of(kDigits, at)) != kNowhere;) {
       const Token number{at, text.substr(at, text.find_first_not_of(kDigits, at) - at)};
       at += number.text.size();
-      const std::string step = MentionStep(text, number);
+      std::string step = MentionStep(text, number);
+      if (step.empty()) step = ProseStep(text, number);
       if (!step.empty()) editor.Replace(number, visit_(path + step, number.text));
     }
     return editor.Finish();
@@ -323,6 +363,11 @@ std::optional<std::string> RewriteScalars(const v1::Column& column, const std::s
   if (type.ends_with("[]") || type.ends_with("hstore")) return rewriter.Collection(cell);
   if (type != "json" && type != "jsonb") return rewriter.Text("", cell);
   return IsJson(cell) ? std::optional(rewriter.Elements("", cell, 0)) : std::nullopt;
+}
+
+std::string MentionedWord(const std::string& path) {
+  const std::string last = path.substr(path.rfind('/') + 1);
+  return last.starts_with("text:") || last.starts_with("file:") ? last.substr(last.find(':') + 1) : "";
 }
 
 std::optional<std::string> RewriteIntegers(const std::string& text,

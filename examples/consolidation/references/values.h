@@ -16,6 +16,9 @@ using ScalarVisitor = absl::FunctionRef<std::string(const std::string& path, con
 // nullopt if a JSON column is nested too deeply.
 std::optional<std::string> RewriteScalars(const v1::Column& column, const std::string& cell, ScalarVisitor visit);
 
+// Returns "order" if a path ends in /text:order or /file:order, and otherwise "".
+std::string MentionedWord(const std::string& path);
+
 // Replaces the integers in a text such as "7", "1,2" or "/001/005/", and keeps their padding. Returns nullopt for any
 // other text.
 std::optional<std::string> RewriteIntegers(const std::string& text,

@@ -33,7 +33,22 @@ class ApplicationsTest(TablesCase):
         self.assertLessEqual(int(re.findall(r"Open questions: (\d+)", said)[0]), QUESTIONS_MAX)
         settings |= re.findall(r"^  --(\w+)='(.*)'$", said, re.MULTILINE)
         settings["references"] = ",".join([settings["references"], *answers])
-        self.tables.write_plan(source, *(f"--{name}={value}" for name, value in settings.items()))
+        self.flags = [f"--{name}={value}" for name, value in settings.items()]
+        self.tables.write_plan(source, *self.flags)
+
+    def decide_duplicates(self, advice):
+        """Wagtail needs a single default site. The other rules hold in the sources by chance."""
+        waivers = re.findall(r"--unique=([\w.,=]+)", advice)
+        if not waivers:
+            return
+        print(self.findings, flush=True)
+        if "is_default_site" in waivers[0]:
+            site = self.postgres.sql("SELECT id FROM wagtailcore_site", "eu").strip()
+            self.tables.run("resolve", "eu", "wagtailcore_site", site, "--set=is_default_site=false", "--force")
+            return
+        self.tables.write_plan(uri(self.postgres, "uk"), *self.flags, f"--unique={waivers[0]}")
+        self.tables.stop()
+        self.tables.start()
 
     def resolve_and_verify(self):
         """Only the rows that both installations have created for themselves collide."""
@@ -42,6 +57,7 @@ class ApplicationsTest(TablesCase):
             print(self.tables.attempt("resolve", *row, f"--same_as={other}").stdout, end="", flush=True)
         verified = self.tables.attempt("verify", "--from=" + ",".join(f"{s}={uri(self.postgres, s)}" for s in SOURCES))
         self.findings = listed + re.sub(r".*from elsewhere\n", "", verified.stdout) + verified.stderr
+        self.decide_duplicates(verified.stderr)
         return verified.returncode == 0
 
     def merge(self, project, answers, **settings):
@@ -64,7 +80,7 @@ class ApplicationsTest(TablesCase):
         self.tables.stop(clean=False)
         self.tables.start()
         expected = [fact for facts in described for fact in facts]
-        self.eventually(self.resolve_and_verify, lambda: self.findings)
+        self.eventually(self.resolve_and_verify, lambda: self.findings, seconds=600)
         self.tables.stop()
         for steps in (["describe"], ["use", "describe"]):
             self.assertCountEqual(self.execute("merged", *steps), expected, data_fault(f"the ORM differs: {steps}"))
@@ -72,7 +88,8 @@ class ApplicationsTest(TablesCase):
 
     def test_shop(self):
         answers = ["wagtailcore_revision.content/body/value:stars=none", "articles_article.body/value:stars=none",
-                   "catalogue_option.order=none", "reviews_productreview.delta_votes=none"]
+                   "catalogue_option.order=none", "reviews_productreview.delta_votes=none",
+                   "wagtailcore_site.port=none"]
         self.merge("shop", answers, skip_tables="django_session,django_migrations,wagtailsearch_*",
                    merge_equal="auth_group*,django_site,taggit_tag,wagtailcore_locale,wagtailcore_group*")
 

@@ -18,8 +18,8 @@ class TablesCase(unittest.TestCase):
         self.tables = Tables(self.folder / "tables", self.given.program)
         self.addCleanup(self.tables.remove)
 
-    def eventually(self, condition, explain=str):
-        if not wait_until(condition, 120, step=0.2):
+    def eventually(self, condition, explain=str, seconds=120):
+        if not wait_until(condition, seconds, step=0.2):
             self.fail(f"timed out: {explain()}\n{self.tables.readiness()}\n{self.tables.last_words()}")
 
     def assert_refused(self, arguments, *causes):

@@ -13,7 +13,9 @@ from tests.system.consolidation.case import TablesCase
 HERE = pathlib.Path(__file__).parent
 SOURCES = ("north", "south")
 SELECTION = ("--skip_columns=person.tags",
-             "--references=Sales.Order.Sold by=person,exotic.grid=none,sample.doc=none")
+             "--references=Sales.Order.Sold by=person,exotic.grid=none,sample.doc=none,"
+             "Sales.Order.scan=none,sample.markup=none,sample.bytes=none,exotic.blobs=none,exotic.moods=none,"
+             "exotic.pair=none,exotic.ranges=none,sample.raw=none")
 
 # Follows every reference, and shows no translated key.
 CONTENTS = """

@@ -70,6 +70,7 @@ def change(source, rng):
 
 def use(_source, _rng):
     """Publishing a revision overwrites the page that it refers to."""
+    Site.objects.get(is_default_site=True).full_clean()
     for article in Article.objects.all():
         article.latest_revision.publish(log_action=False)
 

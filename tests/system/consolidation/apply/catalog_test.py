@@ -17,7 +17,7 @@ class CatalogTest(ApplyCase):
     def test_a_foreign_key_of_a_partition_is_translated_or_refused(self):
         self.create(PAYMENTS, "--references=payment.client_id=none")
         self.assertIn("payment.client_id has the foreign key rest_client_id_fkey", self.refused_start())
-        self.plan()
+        self.plan("--unique=client.id=none")
         self.merged("INSERT INTO client (ref) VALUES ('own')")
         self.apply(PAY)
         self.check(PAYERS, ["a|"])

@@ -1,6 +1,7 @@
 """Keys in copies of rows, and in markup."""
 
 import json
+import re
 
 from tests.system.consolidation.apply.case import ApplyCase
 
@@ -61,15 +62,16 @@ class CopiesTest(ApplyCase):
         team = '{"model": "desk.team", "pk": <team>, "fields": {"owner": <user>, "size": 1, "members": [<user>]}}'
         task = '[{"model": "desk.task", "pk": <task>, "fields": {"owner": <team>, "parent": <task>}}]'
         changes = ['{"id": ["None", "<team>"], "owner": ["None", "<user>"], "size": ["1", "2"]}',
-                   '{"owner": ["<team>", "None"], "parent": ["Task object (1)", "None"]}']
+                   '{"owner": ["<team>", "None"], "parent": ["Task object (<task>)", "None"]}']
         rows = self.fill(f"""
             INSERT INTO django_content_type VALUES (1, 'desk', 'team'), (2, 'desk', 'bug');
             INSERT INTO snapshot VALUES (1, '{team}');
             INSERT INTO audit VALUES (1, 1, '1', '{changes[0]}'), (2, 2, '1', '{changes[1]}')""")
         self.assertCountEqual(self.questions(), [
             "snapshot.body=row", "audit.changes=row@content_type_id", "audit.object_id=@content_type_id",
-            "audit.content_type_id=django_content_type", "note.object_id=@content_type_id"])
-        self.accept_proposals()
+            "audit.content_type_id=django_content_type", "note.object_id=@content_type_id",
+            "audit.changes/parent/text:task=?"])
+        self.accept_proposals("--references=audit.changes/parent/text:task=desk_task")
         self.deliver(rows + self.change(f"INSERT INTO snapshot VALUES (2, '{with_keys(task, 1, 1, 1)}')"))
         self.check("SELECT body FROM snapshot ORDER BY id; SELECT changes FROM audit ORDER BY id",
                    [with_keys(text, 11, 21, 31) for text in (team, task, *changes)])
@@ -101,7 +103,7 @@ class CopiesTest(ApplyCase):
         self.assertCountEqual(self.questions(), [
             "page.body/data-team-id=desk_team", "page.body/id:desk-task=desk_task", "page.body/type:task=desk_task",
             "page.body/data-link/type:auth.user=auth_user", "page.body/url:tasks=?", "page.body/url:team=?",
-            "page.body/user_id=auth_user", "page.body/team_id=desk_team"])
+            "page.body/user_id=auth_user", "page.body/team_id=desk_team", "page.body/file:team=none"])
         self.accept_proposals("--references=page.body/url:tasks=desk_task,page.body/url:team=desk_team")
         self.deliver(rows)
         self.check("SELECT body FROM page ORDER BY id", [with_keys(value, 11, 21, 31) for value in values])
@@ -127,7 +129,34 @@ class CopiesTest(ApplyCase):
 
     def test_encoded_values_raise_questions(self):
         self.create(MODELS + """CREATE TABLE django_session (session_key text PRIMARY KEY, session_data text);
-                                CREATE TABLE job (id serial PRIMARY KEY, a bytea, b text, c text, photo bytea)""")
+                                CREATE TABLE job (id serial PRIMARY KEY, a bytea, b text, c text, photo bytea,
+                                                  d bytea, e xml, f varchar)""")
         self.fill(r"""INSERT INTO job VALUES (1, '\x80044b012e', 'gASVBQAAAAAAAABdlEsBYS4=',
-                                              '<?xml version="1.0"?><django-objects/>', '\x89504e47')""")
-        self.assertCountEqual(self.questions(), ["django_session.session_data=?", "job.a=?", "job.b=?", "job.c=?"])
+                                              '<?xml version="1.0"?><django-objects/>', '\x89504e47', '\x0801',
+                                              '<a/>', 'eyJ1c2VyX2lkIjogMX0=')""")
+        self.assertCountEqual(self.questions(), ["django_session.session_data=?", *(f"job.{n}=?" for n in "abcdef")])
+
+    def test_keys_in_prose_file_names_and_plain_numbers_raise_questions(self):
+        self.create(MODELS + "CREATE TABLE memo (id serial PRIMARY KEY, body text, file text, x int, level int, n int)")
+        rows = self.fill("""INSERT INTO desk_team (id) VALUES (5001), (5002), (5003); INSERT INTO memo VALUES
+            (1, 'Task 1, task #1 and user no. 1, in 1 day', 'team_1.pdf', 1, 5001, 1),
+            (2, '', 'uploads/task/1/a.pdf', 1, 5002, 1), (3, '', '', 1, 5003, 1)""")
+        self.assertCountEqual(self.questions(), [
+            "memo.body/text:task=?", "memo.body/text:user=?", "memo.file/file:team=none", "memo.file/file:task=none",
+            "memo.x=?", "memo.level=?"])
+        self.accept_proposals("--references=memo.body/text:task=desk_task,memo.body/text:user=auth_user,"
+                              "memo.x=none,memo.level=desk_team")
+        self.deliver(rows)
+        self.check("SELECT body, file FROM memo WHERE n = 1 ORDER BY id LIMIT 1",
+                   ["Task 31, task #31 and user no. 11, in 1 day|team_1.pdf"])
+        self.assertIn("Not checked:", self.verify().stdout)
+
+    def test_verify_examines_the_rows_outside_the_sample(self):
+        self.create(MODELS + "CREATE TABLE log (id int PRIMARY KEY, data json, raw bytea, x int, wide json)")
+        self.deliver(self.fill(""))
+        self.source("""ALTER TABLE log DISABLE TRIGGER "A"; INSERT INTO log (id) SELECT generate_series(1, 3000);
+            ALTER TABLE log ALTER data SET STORAGE PLAIN; UPDATE log SET data = '{"team_id": 1}', raw = '1', x = 1,
+              wide = (repeat('[', 300) || repeat(']', 300))::json WHERE id = 1500;
+            INSERT INTO log (id, data) SELECT n, to_json(repeat('a', 4000)) FROM generate_series(3001, 6000) n""")
+        found = re.findall(r"^undecided: public.log.(\S+)", self.verify().stdout, re.MULTILINE)
+        self.assertCountEqual(found, ["data/team_id", "raw", "x", "wide/:rest"])

@@ -110,7 +110,7 @@ class DecisionsTest(ApplyCase):
         late = self.change("DELETE FROM client WHERE id = 13; INSERT INTO client VALUES (14, 'd')")
         verified = self.verify()
         self.assertEqual(verified.returncode, 1)
-        self.assertEqual(verified.stdout.splitlines(), [
+        self.assertEqual([line for line in verified.stdout.splitlines() if not line.startswith("Not checked")], [
             'altered: eu public.account 5, which is public.account 1, in "client_id"',
             "public.account: 1 from these sources, 0 from elsewhere",
             "missing: eu public.client 14",

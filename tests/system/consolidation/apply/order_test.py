@@ -73,7 +73,7 @@ class OrderTest(ApplyCase):
         self.create("""CREATE TABLE shop (id serial PRIMARY KEY, name text, owner_id int NOT NULL);
                        CREATE TABLE owner (id serial PRIMARY KEY, name text UNIQUE,
                                            shop_id int NOT NULL REFERENCES shop);
-                       ALTER TABLE shop ADD FOREIGN KEY (owner_id) REFERENCES owner""")
+                       ALTER TABLE shop ADD FOREIGN KEY (owner_id) REFERENCES owner""", "--unique=*=none")
         pair = "WITH s AS (INSERT INTO shop VALUES (DEFAULT, '{}', 1)) INSERT INTO owner VALUES (DEFAULT, 'o', 1)"
         joined = "SELECT s.name, o.name FROM shop s JOIN owner o ON o.id = owner_id AND s.id = shop_id ORDER BY 1"
         self.merged(pair.format("own"))

@@ -110,7 +110,7 @@ class ReferencesTest(ApplyCase):
 
     def test_trees_move_whole(self):
         self.create(TREES + "CREATE UNIQUE INDEX ON category (name)")
-        self.accept_proposals()
+        self.accept_proposals("--unique=forum.tree_id=none")
         trees = """INSERT INTO wagtailcore_page (path, numchild) VALUES ('0001', 1), ('00010001', 0);
                    INSERT INTO forum (tree_id, lft, rght) VALUES (1, 1, 4), (1, 2, 3);"""
         self.merged(trees + "INSERT INTO category (path, name) VALUES ('000Z', 'own')")
@@ -136,7 +136,7 @@ class ReferencesTest(ApplyCase):
         verified = self.verify()
         self.assertEqual(verified.returncode, 1)
         self.assertRegex(verified.stdout, "undecided: public.post.forum_id.*\nnot verified: public.post.tax_id")
-        self.accept_proposals("--references=post.tax_id=none")
+        self.accept_proposals("--references=post.tax_id=none", "--unique=forum.*=none")
         self.service.settings["reapply"] = re.findall(r"--reapply=(\w+)", self.refused_start())[-1]
         self.deliver([])
         self.check("SELECT tree_id, tax_id FROM post JOIN forum f ON f.id = forum_id", ["2|1"])

@@ -21,7 +21,7 @@ def main() -> None:
     parser.add_argument("-k", default="*", help="only the tests whose name contains this")
     arguments = parser.parse_args()
     print(f"seed {arguments.seed}", flush=True)
-    names = ("order", "decisions", "recovery", "keys", "catalog", "references", "copies", "personal")
+    names = ("order", "decisions", "recovery", "keys", "catalog", "references", "copies", "implied", "personal")
     modules = [f"tests.system.consolidation.apply.{name}_test" for name in names]
     with tempfile.TemporaryDirectory(prefix="daybook-apply-") as folder:
         ApplyCase.given, ApplyCase.postgres = arguments, Postgres(pathlib.Path(folder) / "postgres").start()

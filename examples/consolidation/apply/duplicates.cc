@@ -1,0 +1,200 @@
+#include "consolidation/apply/duplicates.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/substitute.h"
+#include "consolidation/apply/implied_rules.h"
+#include "consolidation/apply/nested_sets.h"
+#include "daybook/base/status.h"
+
+namespace tables::apply {
+namespace {
+
+// Most guesses are wrong, and a table's first rows already show that.
+constexpr char kFirstRows[] = "1000";
+constexpr char kAllRows[] = "ALL";
+
+constexpr char kRepeatsSql[] = R"(
+SELECT FROM (SELECT $1 FROM $0 t WHERE $2 LIMIT $3) chosen GROUP BY $4 HAVING count(*) > 1 LIMIT 1)";
+
+// Returns the number of groups with duplicates, whether rows that are not from the sources in $$2 repeat among
+// themselves, and two rows of the first group. The destination's own rows have the origin ''.
+constexpr char kGroupsSql[] = R"(
+WITH mapped AS MATERIALIZED (
+  SELECT source, source_key, destination_key FROM daybook_tables.key_map WHERE table_name = $$1 AND NOT same_as
+), chosen AS (
+  SELECT $1, coalesce(m.source, '') AS origin,
+    concat(m.source || ' ' || translate(m.source_key::text, '[]",', '') || ', which is ', 'row ', $5) AS label
+  FROM $0 t LEFT JOIN mapped m ON $4 WHERE $2
+), groups AS (
+  SELECT min(label) AS one, max(label) AS other, count(*) FILTER (WHERE origin <> ALL ($$2)) >
+    count(DISTINCT origin) FILTER (WHERE origin <> ALL ($$2)) AS refutes
+  FROM chosen GROUP BY $3 HAVING count($6) > 1)
+SELECT count(*) OVER (), bool_or(refutes) OVER (), one, other FROM groups ORDER BY one LIMIT 1)";
+
+constexpr char kSetAdvice[] = "in its source, or with resolve --set --force";
+
+// What to say about a broken rule.
+struct Wording {
+  std::string rule;
+  std::string remedy;
+};
+
+Wording WordingOf(const Table& table, const ImpliedRule& rule) {
+  switch (rule.kind) {
+    case ImpliedRule::kRoot:
+      if (table.planned.tree().step_length() > 0) {
+        return {"a single root",
+                absl::StrCat("Merge into a new destination with the tree rule branches:",
+                             table.planned.tree().step_length(), ", and join the roots with resolve --same_as")};
+      }
+      if (ParentReference(table) == nullptr)
+        return {"a single root", "Roots without a parent column cannot be joined, so skip the table"};
+      return {"a single root", absl::StrCat("Move one root below the other with resolve --force --set=",
+                                            table.columns[ParentReference(table)->columns.front()].source.name(),
+                                            "=ROW", table.tree_column ? ", and let the application rebuild it" : "")};
+    case ImpliedRule::kFlag:
+      return {"a single row with this flag", absl::StrCat("Clear one flag ", kSetAdvice)};
+    case ImpliedRule::kOnlyRow:
+      return {"a single row", "Skip the table, or merge into a new destination with --keys=TABLE=keep for it"};
+    case ImpliedRule::kFile:
+      return {"files of its own", absl::StrCat("Copy one file to a new name, and set that name ", kSetAdvice)};
+    default:
+      return {"unique values", absl::StrCat("Change one value ", kSetAdvice)};
+  }
+}
+
+// Judges one rule of one table.
+class Judge {
+ public:
+  Judge(Connection& destination, std::map<std::string, Connection>& sources, const Table& table,
+        const ImpliedRule& rule)
+      : destination_(destination), sources_(sources), table_(table), rule_(rule) {}
+
+  // Returns the description of the widest scope in which the rule is broken, or "".
+  absl::StatusOr<std::string> Run() {
+    const Columns declared = DeclaredScope(table_, rule_);
+    is_declared_ = !declared.empty();
+    DAYBOOK_ASSIGN_OR_RETURN(const Verdict whole, Try(declared));
+    if (whole != kNoRule) return text_;
+    // A rule that holds within one column also holds within every pair that has it.
+    Columns too_wide;
+    for (const std::size_t scope : ScopesOf(table_, rule_)) {
+      DAYBOOK_ASSIGN_OR_RETURN(const Verdict single, Try({scope}));
+      if (single == kBroken) return text_;
+      if (single == kNoRule) too_wide.push_back(scope);
+    }
+    for (std::size_t first = 0; first < too_wide.size(); ++first) {
+      for (std::size_t second = first + 1; second < too_wide.size() && text_.empty(); ++second)
+        DAYBOOK_RETURN_IF_ERROR(Try({too_wide[first], too_wide[second]}).status());
+    }
+    return text_;
+  }
+
+ private:
+  enum Verdict : std::uint8_t { kHolds, kNoRule, kBroken };
+
+  // The SQL of the values that rows must not share, with the names v0, v1 and so on.
+  struct Grouping {
+    std::string values;
+    std::string names;
+  };
+
+  Grouping GroupingOf(const Columns& scope) const {
+    Grouping grouping{(rule_.value.empty() ? "0" : rule_.value) + " AS v0", "v0"};
+    for (std::size_t i = 0; i < scope.size(); ++i) {
+      absl::StrAppend(&grouping.values, ", ", ScopeSql(table_, scope[i]), " AS v", i + 1);
+      absl::StrAppend(&grouping.names, ", v", i + 1);
+    }
+    return grouping;
+  }
+
+  absl::StatusOr<bool> Repeats(Connection& database, const Grouping& by, const char* rows) const {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto found, database.Query(absl::Substitute(kRepeatsSql, table_.sql, by.values,
+                                                                               rule_.condition, rows, by.names)));
+    return found.size() > 0;
+  }
+
+  // Rows of one source may share a file, and a declared rule needs no evidence.
+  bool NeedsEvidence() const { return !is_declared_ && rule_.kind != ImpliedRule::kFile; }
+
+  absl::StatusOr<bool> IsRefuted(const Grouping& by, const char* rows) const {
+    if (!NeedsEvidence()) return false;
+    for (auto& [name, source] : sources_) {
+      DAYBOOK_ASSIGN_OR_RETURN(const bool repeats, Repeats(source, by, rows));
+      if (repeats) return true;
+    }
+    return false;
+  }
+
+  absl::StatusOr<postgres::Result> ReadGroups(const Grouping& by) const {
+    std::vector<std::string> matches;
+    matches.reserve(table_.key.size());
+    for (const std::size_t index : table_.key) {
+      const Column& column = table_.columns[index];
+      matches.push_back(
+          absl::StrCat("t.", column.sql, " = (m.destination_key ->> ", matches.size(), ")::", column.type));
+    }
+    postgres::Array verified;
+    for (const auto& [name, source] : sources_) verified.Add(name);
+    return destination_.Query(
+        absl::Substitute(kGroupsSql, table_.sql, by.values, rule_.condition, by.names, absl::StrJoin(matches, " AND "),
+                         "concat_ws(' ', " + table_.List(table_.key, "t.") + ")",
+                         rule_.kind == ImpliedRule::kFile ? "DISTINCT origin" : "*"),
+        {table_.name, verified.text()});
+  }
+
+  absl::StatusOr<Verdict> Try(const Columns& scope) {
+    const Grouping by = GroupingOf(scope);
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_refuted_early, IsRefuted(by, kFirstRows));
+    if (is_refuted_early) return kNoRule;
+    DAYBOOK_ASSIGN_OR_RETURN(const bool repeats, Repeats(destination_, by, kAllRows));
+    if (!repeats) return kHolds;
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_refuted, IsRefuted(by, kAllRows));
+    if (is_refuted) return kNoRule;
+    DAYBOOK_ASSIGN_OR_RETURN(const auto groups, ReadGroups(by));
+    if (groups.size() == 0) return kHolds;
+    if (groups.flag(0, 1) && NeedsEvidence()) return kNoRule;
+    text_ = Describe(scope, groups);
+    return kBroken;
+  }
+
+  std::string Describe(const Columns& scope, const postgres::Result& groups) const {
+    const std::string subject = table_.name + "." + table_.columns[rule_.column].source.name();
+    const std::string per = absl::StrJoin(
+        scope, "+", [&](std::string* text, std::size_t index) { *text += table_.columns[index].source.name(); });
+    const Wording wording = WordingOf(table_, rule_);
+    return absl::StrCat(subject, per.empty() ? "" : " per ", per, ": ",
+                        is_declared_ ? "the plan asks for " : "each source has ", wording.rule,
+                        ", unlike the destination. Cases: ", groups.value(0, 0).value_or(""), ", such as ",
+                        groups.value(0, 2).value_or(""), ", and ", groups.value(0, 3).value_or(""), ". ",
+                        wording.remedy, ". If the application allows this, decide with plan --unique=", subject,
+                        "=none", ScopesOf(table_, rule_).empty() ? "" : ", or =per:COLUMN");
+  }
+
+  Connection& destination_;
+  std::map<std::string, Connection>& sources_;
+  const Table& table_;
+  const ImpliedRule& rule_;
+  bool is_declared_ = false;
+  std::string text_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<Duplicate>> FindDuplicates(Connection& destination,
+                                                      std::map<std::string, Connection>& sources, const Table& table) {
+  std::vector<Duplicate> found;
+  for (const ImpliedRule& rule : ImpliedRulesOf(table)) {
+    std::string subject = table.name + "." + table.columns[rule.column].source.name();
+    if (!found.empty() && found.back().subject == subject) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(std::string text, Judge(destination, sources, table, rule).Run());
+    if (!text.empty()) found.push_back({std::move(subject), std::move(text), rule.is_recognized});
+  }
+  return found;
+}
+
+}  // namespace tables::apply

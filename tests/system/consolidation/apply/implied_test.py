@@ -1,0 +1,67 @@
+"""Rules of the application that no constraint states."""
+
+import json
+import re
+
+from tests.system.consolidation.apply.case import ApplyCase
+
+SITES = "CREATE TABLE site (id serial PRIMARY KEY, domain text UNIQUE);"
+WIKI = """CREATE TABLE wiki (id serial PRIMARY KEY, site_id int REFERENCES site, parent_id int REFERENCES wiki,
+                             tree_id int, lft int, rght int, level int);"""
+
+
+class ImpliedTest(ApplyCase):
+    def fill(self, sql):
+        """Gives the destination the same rows as the source."""
+        self.merged(sql)
+        self.apply(sql)
+
+    def broken(self):
+        verified = self.verify()
+        found = re.findall(r"^duplicated: public\.(\S+?)(?: per (\S+))?:", verified.stdout, re.MULTILINE)
+        self.assertEqual(verified.returncode, 1 if found else 0, verified.stdout + verified.stderr)
+        return [" ".join(names).strip() for names in found]
+
+    def test_a_second_root_fails_until_the_trees_are_joined(self):
+        self.create(SITES + WIKI, "--trees=wiki.tree_id=numbers", "--merge_equal=site")
+        self.fill("""INSERT INTO site (domain) VALUES ('a'), ('b');
+                     INSERT INTO wiki (site_id, parent_id, tree_id, lft, rght, level)
+                     VALUES (1, NULL, 1, 1, 4, 0), (1, 1, 1, 2, 3, 1), (2, NULL, 2, 1, 2, 0)""")
+        self.assertEqual(self.broken(), ["wiki.tree_id site_id"])
+        self.assertIn("--force", self.refusal("resolve", "eu", "wiki", "1", "--set=parent_id=1"))
+        self.assertIn("nothing was changed", self.refusal("resolve", "eu", "wiki", "1", "--set=parent_id=9", "--force"))
+        for root in ("1", "3"):
+            self.service.run("resolve", "eu", "wiki", root, f"--set=parent_id={root}", "--force")
+        self.assertIn("must rebuild", self.verify().stdout)
+        self.merged("""UPDATE wiki SET (tree_id, lft, rght, level) = (t, l, r, d) FROM (
+                         VALUES (1, 1, 1, 8, 0), (4, 1, 4, 7, 1), (5, 1, 5, 6, 2), (3, 2, 1, 4, 0), (6, 2, 2, 3, 1)
+                       ) rebuilt (n, t, l, r, d) WHERE id = n""")
+        self.assertEqual(self.broken(), [])
+
+    def test_flags_roots_and_names_that_each_source_has_once(self):
+        flags = ["--trees=menu.path=roots:4,page.path=branches:4", "--merge_equal=page"]
+        self.create(SITES + """
+            CREATE TABLE menu (id serial PRIMARY KEY, path text, site_id int REFERENCES site, is_home bool, shown bool);
+            CREATE TABLE page (id serial PRIMARY KEY, path text UNIQUE, slug text, photo text);
+            CREATE TABLE options (id serial PRIMARY KEY)""", *flags)
+        self.fill("""INSERT INTO site VALUES (DEFAULT), (DEFAULT); INSERT INTO options DEFAULT VALUES;
+                     INSERT INTO menu VALUES (DEFAULT, '0001', 1, true, true), (DEFAULT, '00010001', 1, false, true),
+                                             (DEFAULT, '00010002', 1, false, true);
+                     INSERT INTO page (path, slug, photo) VALUES ('0001', 'root', ''), ('00010001', 'home', 'a/b.png'),
+                                                                 ('000100010001', 'home', 'a/b.png')""")
+        self.assertCountEqual(self.broken(),
+                              ["menu.path", "menu.is_home", "page.slug path", "page.photo", "options.id"])
+        self.plan(*flags, "--unique=menu.path=per:site_id,menu.is_home=per:site_id,options.id=none")
+        self.apply("UPDATE page SET photo = 'eu/b.png' WHERE id > 1")
+        self.service.run("resolve", "eu", "page", "2", "--set=slug=eu", "--force")
+        self.apply("UPDATE page SET photo = 'eu/c.png' WHERE id = 2")
+        self.assertEqual(self.broken(), [])
+        self.apply("UPDATE menu SET is_home = true")
+        self.assertEqual(self.broken(), ["menu.is_home site_id"])
+
+    def test_an_earlier_plan_fails_only_for_recognised_rules(self):
+        self.create("CREATE TABLE tax (id serial PRIMARY KEY, code text, is_default bool)")
+        self.service.plan.write_text(json.dumps(json.loads(self.service.plan.read_text()) | {"version": 2}))
+        self.fill("INSERT INTO tax (code, is_default) VALUES ('a', true), ('b', false)")
+        self.assertEqual(self.broken(), ["tax.is_default"])
+        self.assertIn("not verified: public.tax.code", self.verify().stdout)

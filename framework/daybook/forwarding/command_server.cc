@@ -277,9 +277,21 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
     DAYBOOK_ASSIGN_OR_RETURN(const auto copy, ReplicaFor(question));
     if (question.has_events()) DAYBOOK_RETURN_IF_ERROR(CheckReads());
     DAYBOOK_RETURN_IF_ERROR(ReadCopy(*copy, question, answer));
+    if (question.has_events() && answer.events().empty()) return ConfirmPlacement(question, answer);
     if (!served_.options.relays || !question.has_outcome() || answer.has_outcome()) return absl::OkStatus();
     DAYBOOK_RETURN_IF_ERROR(AwaitReplication(*served_.partition.parts()[question.partition()]));
     return ReadCopy(*copy, question, answer);
+  }
+
+  // A caller with another PlacementOf would take an existing aggregate for a new one.
+  absl::Status ConfirmPlacement(const v1::ReadRequest& question, v1::ReadAnswer& answer) const {
+    const std::optional<StreamId> stream = StreamId::Parse(question.events().stream());
+    // Process managers keep a stream with a reserved key in every partition.
+    if (!stream || stream->key() == "~from" || !served_.router.HasCategory(stream->category())) return absl::OkStatus();
+    DAYBOOK_ASSIGN_OR_RETURN(const PartitionId home, served_.partition.PartitionOf(*stream));
+    if (home.value() != question.partition()) return PlacementDiffers(stream->category());
+    answer.set_is_placed_here(true);
+    return absl::OkStatus();
   }
 
   // The one who asks may not know how long outcomes are kept here.

@@ -9,6 +9,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/uuid.h"
@@ -125,6 +126,13 @@ absl::Status AwaitReplication(runtime::Partition& partition) {
     daybook::internal::Sleep(absl::Milliseconds(2));  // a barrier can only be polled
   }
   return absl::OkStatus();
+}
+
+absl::Status PlacementDiffers(std::string_view category) {
+  return WithReason(
+      absl::UnavailableError(absl::StrCat("This process and the one that has the log differ in the PlacementOf of ",
+                                          ToAbsl(category), ". An operator must run the same release on both.")),
+      "PLACEMENT_DIFFERS");
 }
 
 absl::Status NoCopy(std::uint32_t partition) {

@@ -2,6 +2,7 @@
 #define DAYBOOK_FORWARDING_INTERNAL_COPY_READING_H_
 
 #include <cstdint>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "daybook/runtime/partition.h"
@@ -19,6 +20,8 @@ absl::Status ReadCopy(store::EventStore& copy, const v1::ReadRequest& question, 
 absl::Status FetchEvents(runtime::Partition& partition, const v1::FetchRequest& request, v1::FetchResponse& response);
 // Waits briefly until the replica has everything that any instance has committed. kUnavailable: it is still behind.
 absl::Status AwaitReplication(runtime::Partition& partition);
+// kUnavailable, PLACEMENT_DIFFERS: two programs assign a stream to different partitions.
+absl::Status PlacementDiffers(std::string_view category);
 // kUnavailable, NOT_OWNER: there is no copy here.
 absl::Status NoCopy(std::uint32_t partition);
 

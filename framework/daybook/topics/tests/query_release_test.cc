@@ -2,9 +2,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <set>
 #include <string>
 #include <string_view>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "daybook/app/internal/upgrade/fold_record.h"
 #include "daybook/projection/states.h"
 #include "daybook/store/rocks/rocks_key_value.h"
@@ -35,6 +38,10 @@ struct Label {
 
 struct Labels : projection::States<Label> {
   static constexpr std::string_view kName = "labels.v1";
+};
+
+struct GroupedLabel : Label {
+  static std::string PlacementOf(std::string_view /*key*/) { return "all"; }
 };
 
 class QueryReleaseTest : public QueryRoleTest {
@@ -70,6 +77,33 @@ class QueryReleaseTest : public QueryRoleTest {
   std::string name_ = "query";
   std::string path_;
 };
+
+TEST_F(QueryReleaseTest, AnotherPlacementNeverHidesAnAggregate) {
+  StartWithParcel(2);
+  App declared({.name = "parcels", .about = "Parcels.", .version = "0.1.0"});
+  declared.Add<GroupedLabel>().History<GroupedLabel>("/parcels/{id}/history");
+  const Node query(QueryApp(options_.address, EventsFrom::kCommandSide, std::move(declared)), Path(name_));
+  ASSERT_TRUE(query.BecomesReady());
+  const auto is_moved = [&](const StreamId& stream) {
+    return query.engine().partition().PartitionOf(stream) != side_->engine().partition().PartitionOf(stream);
+  };
+
+  std::set<bool> seen;
+  for (int i = 0; seen.size() < 2; ++i) {
+    const std::string path(Create(*side_, absl::StrCat("key-", i)).Header("Location"));
+    const std::string id = path.substr(path.rfind('/') + 1);
+    const StreamId stream(Label::kCategory, id);
+    const Reply reply = query.Send("GET", absl::StrCat("/parcels/", id, "/history"), As("*"));
+    EXPECT_EQ(reply.status, is_moved(stream) ? 503 : 200) << reply.body;
+    EXPECT_EQ(absl::StrContains(reply.body, "placement-differs"), is_moved(stream)) << reply.body;
+    EXPECT_EQ(query.engine().executor<GroupedLabel>().Load(id).ok(), !is_moved(stream));
+    seen.insert(is_moved(stream));
+  }
+
+  std::string unused = "x";
+  while (is_moved(StreamId(Label::kCategory, unused))) unused += 'x';
+  EXPECT_EQ(query.Send("GET", absl::StrCat("/parcels/", unused, "/history"), As("*")).status, 404);
+}
 
 TEST_F(QueryReleaseTest, AForgottenFoldVersionIsCorrectedOnce) {
   StartWithParcel(2);

@@ -74,10 +74,25 @@ class CommandServiceLog final : public app::SharedLog {
     owner.health = [this, id] { return watch_->health(id).ok() ? absl::OkStatus() : CommandServiceAway(); };
     owner.timeout = timeout_;
     owner.current_address = [this, id] { return watch_->AddressOf(id); };
-    const forwarding::CopyPlace place = {
-        .address = [this, id] { return watch_->health(id).ok() ? watch_->AddressOf(id) : ""; },
-        .if_silent = CommandServiceAway()};
+    forwarding::CopyPlace place = PlaceOf(id);
+    place.is_elsewhere = [this, id](const StreamId& stream) { return IsInOtherPartition(stream, id); };
     return runtime::NewRemotePartition(options, std::move(owner), copies_.emplace_back(links_, id, place), *links_);
+  }
+
+  forwarding::CopyPlace PlaceOf(PartitionId id) const {
+    return {.address = [this, id] { return watch_->health(id).ok() ? watch_->AddressOf(id) : ""; },
+            .if_silent = CommandServiceAway()};
+  }
+
+  // A command side of release 0.4.0 does not compare its placement with this program's, so search for the stream.
+  absl::StatusOr<bool> IsInOtherPartition(const StreamId& stream, PartitionId own) const {
+    for (PartitionId other; other.value() < partitions_; other = other.Next()) {
+      if (other == own) continue;
+      DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head,
+                               forwarding::RemoteCopy(links_, other, PlaceOf(other)).Head(stream));
+      if (head.revision != Revision()) return true;
+    }
+    return false;
   }
 
   std::unique_ptr<runtime::Partition> OpenRefusing(const runtime::PartitionOptions& options) {

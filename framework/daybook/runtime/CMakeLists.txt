@@ -11,6 +11,7 @@ daybook_module(runtime
           internal/spare_rows.cc internal/trace_request.cc command_source.cc remote_partition.cc internal/replayer.cc
           internal/trial_partition.cc internal/follow_ups.cc internal/request_without_tags.cc
           internal/spill_file.cc internal/state_copies.cc internal/cached_parts.cc internal/outbox_cursors.cc
+          internal/quiet_snapshots.cc
   PUBLIC daybook::store daybook::codec
   PRIVATE daybook::proto)
 
@@ -26,7 +27,7 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES tests/answerer_test.cc tests/commit_point_test.cc tests/forwarding_partition_test.cc tests/golden_test.cc
             tests/partition_set_test.cc tests/power_loss_test.cc tests/replay_test.cc tests/standing_partition_test.cc
             tests/stored_tags_test.cc tests/tags_power_loss_test.cc tests/tested_store_embedded.cc
-            tests/parts_test.cc
+            tests/parts_test.cc tests/quiet_snapshots_test.cc
     SHARED partition_tests
     DEPS daybook::rocks daybook::testing_faults daybook::testing_store)
   target_compile_definitions(runtime_test PRIVATE

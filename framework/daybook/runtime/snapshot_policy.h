@@ -1,8 +1,10 @@
 #ifndef DAYBOOK_RUNTIME_SNAPSHOT_POLICY_H_
 #define DAYBOOK_RUNTIME_SNAPSHOT_POLICY_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -31,6 +33,8 @@ class SnapshotPolicy {
  public:
   using Predicate = std::function<bool(const SnapshotFacts&)>;
 
+  // The policy of App::Add.
+  static SnapshotPolicy Default() { return EveryEvents(100).Or(WhenQuiet(4)); }
   static SnapshotPolicy Never() { return SnapshotPolicy(); }
   // A load never replays many more than `events` (but see NotMoreOftenThan).
   static SnapshotPolicy EveryEvents(std::uint64_t events) {
@@ -43,6 +47,14 @@ class SnapshotPolicy {
     policy.age_ = age;
     return policy;
   }
+  // Due for a stream with `events` since its last snapshot, once it has been unchanged for 10 to 20 seconds, its state
+  // is evicted, or a single instance stops. A partition takes at most 2,000 of these per second, and none of a state
+  // above 256 KiB.
+  static SnapshotPolicy WhenQuiet(std::uint64_t events) {
+    SnapshotPolicy policy;
+    policy.quiet_events_ = std::max<std::uint64_t>(events, 1);
+    return policy;
+  }
   static SnapshotPolicy When(Predicate predicate) {
     SnapshotPolicy policy;
     policy.predicate_ = std::move(predicate);
@@ -52,6 +64,8 @@ class SnapshotPolicy {
   // Due if either is.
   SnapshotPolicy Or(SnapshotPolicy other) const {
     SnapshotPolicy policy = *this;
+    policy.quiet_events_ = std::min(quiet_events_, other.quiet_events_);
+    if (other.events_ == 0 && other.age_ == absl::InfiniteDuration() && !other.predicate_) return policy;
     policy.predicate_ = [a = *this, b = std::move(other)](const SnapshotFacts& facts) {
       return a.WantsIt(facts) || b.WantsIt(facts);
     };
@@ -72,6 +86,8 @@ class SnapshotPolicy {
     return WantsIt(facts);
   }
 
+  bool DueWhenQuiet(std::uint64_t events_since) const { return events_since >= quiet_events_; }
+
  private:
   SnapshotPolicy() = default;
 
@@ -82,6 +98,7 @@ class SnapshotPolicy {
   }
 
   std::uint64_t events_ = 0;  // 0 = not by events
+  std::uint64_t quiet_events_ = std::numeric_limits<std::uint64_t>::max();
   absl::Duration age_ = absl::InfiniteDuration();
   Predicate predicate_;
   absl::Duration interval_min_ = absl::Seconds(1);

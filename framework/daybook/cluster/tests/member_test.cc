@@ -157,6 +157,27 @@ TEST_F(MemberTest, ARollingRestartLosesNothing) {
   CheckCopies();
 }
 
+TEST(ReplicaTest, AnIdleLeaderCommitsTheSnapshotsOfQuietStreams) {
+  const std::unique_ptr<bus::Bus> bus = bus::NewMemoryBus();
+  ASSERT_TRUE(bus->admin().CreateTopic(JournalTopic("journal", 1, 1), absl::Minutes(1)).ok());
+  const std::unique_ptr<bus::Producer> producer = *bus->NewProducer({.name = "journal"});
+  const std::unique_ptr<store::EventStore> store = store::NewMemoryEventStore();
+  testing::FakeClock clock(Clock::System().Now());
+  ReplicaOptions options;
+  options.follower.journal = {"journal", bus::BusPartition(0)};
+  options.partition.clock = &clock;
+  const std::unique_ptr<Replica> replica = *Replica::Open(options, *bus, *producer, *store);
+  runtime::Executor<Account> accounts(replica->partition(), {.snapshots = runtime::SnapshotPolicy::WhenQuiet(1)});
+  replica->Assign(bus::Generation(1));
+  ASSERT_TRUE(accounts.ExecuteAndWait("1", runtime::Open(), {}).ok());
+
+  clock.Advance(absl::Seconds(10));
+  // A cluster's store gets a snapshot only through the journal.
+  EXPECT_TRUE(testing::Eventually([&] { return store->FindSnapshot(StreamId("account", "1"))->has_value(); }));
+  EXPECT_EQ(store->DurableWatermark(), Position(1));
+  EXPECT_TRUE(accounts.ExecuteAndWait("1", runtime::Deposit(1), {}).ok());
+}
+
 // Each attempt writes to the journal, and a mistake in the domain does not go away.
 TEST(ReplicaTest, ATermThatCannotBePreparedIsTriedAgainAfterLongerAndLongerPauses) {
   const std::unique_ptr<bus::Bus> bus = bus::NewMemoryBus();

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <filesystem>
+#include <optional>
 #include <string>
 
 #include "daybook/app/embedded.h"
@@ -35,6 +36,34 @@ TEST_F(EmbeddedSweepTest, SweepsTheFilesAndWithholdsWhatARestoreBringsBack) {
   patients = app.Embed({.data_dir = PathOf("restored")}).value();
   const auto row = patients->Get<Patients, pb::PatientRow>({"7"}, {.wait = absl::Minutes(1)});
   EXPECT_EQ(ReasonOf(row.status()), "ERASURES_MISSING");
+}
+
+using QuietSnapshotSweepTest = PatientsTest;
+
+TEST_F(QuietSnapshotSweepTest, NeitherAQueuedSnapshotNorOneAtTheStopBringsValuesBack) {
+  const auto quiet_patients = [] {
+    App app({.name = "patients", .about = "Patients.", .version = "1"});
+    app.Add<Patient>({.snapshots = runtime::SnapshotPolicy::WhenQuiet(1)});
+    app.Command<Patient, pb::Admit>(http::Method::kPut, "/patients/{id}");
+    app.Command<Patient, pb::Forget>(http::Method::kDelete, "/patients/{id}");
+    return app;
+  };
+  const StreamId stream(Patient::kCategory, "7");
+  Start(quiet_patients());
+  ASSERT_TRUE(Admit("7", std::string(kName)));
+  Start(quiet_patients());
+  const std::optional<store::SnapshotRow> queued = engine().store().FindSnapshot(stream).value();
+  ASSERT_TRUE(queued.has_value());
+  ASSERT_THAT(queued->state, ::testing::HasSubstr(kName));
+
+  Forget("7");
+  SweepNow();
+  ASSERT_EQ(engine().store().WriteSnapshots({*queued}), absl::OkStatus());
+  Start(quiet_patients());
+
+  EXPECT_EQ(engine().store().FindSnapshot(stream).value().value_or(*queued).revision, Revision(2));
+  Stop();
+  EXPECT_THAT(Traces(), ::testing::IsEmpty());
 }
 
 TEST_F(EmbeddedSweepTest, ASweepThatReadsFlagsIsRefused) {

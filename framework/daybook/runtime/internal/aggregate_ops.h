@@ -151,6 +151,8 @@ class AggregateOps {
   void CorrectFold(std::uint64_t correction) const;
 
   const OpsRegistry* registry = nullptr;  // that owns it
+  // Loads replay a stream instead of using a snapshot below this revision.
+  mutable std::atomic<std::uint64_t> snapshot_revision_min = 0;
 
  protected:
   mutable std::atomic<std::uint64_t> correction_ = 0;

@@ -34,6 +34,9 @@ constexpr absl::Duration kCommitHangs = absl::Seconds(30);
 // How long a commit that nothing depends on waits to share the fsync of another.
 constexpr absl::Duration kCommitDelayMax = absl::Milliseconds(10);
 
+// How long a stop may spend on snapshots.
+constexpr absl::Duration kLastSnapshotsTimeMax = absl::Seconds(2);
+
 constexpr absl::Duration kQueueFullRetryAfter = absl::Milliseconds(250);
 
 absl::Status Stopping() {
@@ -199,6 +202,8 @@ PartitionStats Committer::stats() const {
 
 void Committer::Stop(absl::Duration grace) {
   absl::MutexLock stop_lock(&stop_mu_);
+  const bool was_running = decider_thread_.joinable();
+  const absl::Duration until = MonotonicNow() + grace;
   if (grace <= absl::ZeroDuration()) refuse_rest_.store(true);  // before anybody can see that it is closed
   {
     absl::MutexLock lock(&mu_);
@@ -213,6 +218,19 @@ void Committer::Stop(absl::Duration grace) {
   if (writer_thread_.joinable()) writer_thread_.join();
   answerer_.Stop();
   snapshot_writer_.Stop();
+  // A cluster's leader stops after its successor has begun, so it could not commit them.
+  if (was_running && own_commit_point_ != nullptr && refusal().ok()) {
+    WriteLastSnapshots(std::min(until - MonotonicNow(), kLastSnapshotsTimeMax));
+  }
+}
+
+void Committer::WriteLastSnapshots(absl::Duration time_max) {
+  constexpr std::size_t kRowsPerWrite = 256;
+  QuietSnapshots& quiet = decider_.quiet_snapshots();
+  for (const absl::Duration until = MonotonicNow() + time_max; quiet.has_waiting() && MonotonicNow() < until;) {
+    quiet.TakeAtStop(kRowsPerWrite, options_.clock->Monotonic());
+    snapshot_writer_.Write(quiet.taken());
+  }
 }
 
 void Committer::Answer(std::vector<std::unique_ptr<Request>>& requests) {
@@ -254,7 +272,9 @@ void Committer::RunDecider() {
   while (Drain(drained)) {
     std::size_t next = 0;
     while (next < drained.size()) next = DecideChunk(drained, next);
+    if (drained.empty()) FlushSnapshots();
     drained.clear();
+    QueueQuietSnapshots();
   }
   absl::MutexLock lock(&mu_);
   DAYBOOK_CHECK(waiting_commands_ == 0, "the decider leaves no admitted command behind");
@@ -264,12 +284,38 @@ void Committer::RunDecider() {
 }
 
 bool Committer::Drain(std::vector<std::unique_ptr<Request>>& drained) {
+  const bool ticks = decider_.quiet_snapshots().has_waiting() || has_unflushed_snapshots_;
   absl::MutexLock lock(&mu_);
   decider_waits_ = true;
-  while (queue_.empty() && !closed_) decider_wakeup_.Wait(&mu_);
+  while (queue_.empty() && !closed_) {
+    if (!ticks) {
+      decider_wakeup_.Wait(&mu_);
+    } else if (decider_wakeup_.WaitWithTimeout(&mu_, QuietSnapshots::kTick)) {
+      break;
+    }
+  }
   decider_waits_ = false;
   queue_.TakeTurn(decide_time_, drained);
-  return !drained.empty();
+  return !drained.empty() || !closed_;
+}
+
+void Committer::QueueQuietSnapshots() {
+  QuietSnapshots& quiet = decider_.quiet_snapshots();
+  if (quiet.has_waiting()) quiet.TakeQuiet(options_.clock->Monotonic(), durable_chunk_.load(std::memory_order_acquire));
+  if (quiet.taken().empty()) return;
+  if (refusal().ok()) {
+    snapshot_writer_.Queue(quiet.taken());
+    has_unflushed_snapshots_ = own_commit_point_ == nullptr;
+  }
+  quiet.taken().clear();
+}
+
+// A cluster's snapshots travel with the next commit, so an idle partition makes an empty one.
+void Committer::FlushSnapshots() {
+  if (!std::exchange(has_unflushed_snapshots_, false)) return;
+  auto nothing = std::make_unique<InputRequest>();
+  nothing->done = [](const absl::StatusOr<CommandOutcome>& /*outcome*/) {};
+  Submit(std::move(nothing));
 }
 
 bool Committer::IsFull(const Work& work, const Request& next) const {

@@ -71,7 +71,10 @@ class Committer final : public Partition {
 
   // The decider's thread.
   void RunDecider();
+  // Returns false at the end. While snapshots wait, it returns after a tick even without commands.
   bool Drain(std::vector<std::unique_ptr<Request>>& drained);
+  void QueueQuietSnapshots();
+  void FlushSnapshots();
   // Decides from `begin` on and stages; returns where to go on.
   std::size_t DecideChunk(std::vector<std::unique_ptr<Request>>& drained, std::size_t begin);
   // Whether `next` is left for the next chunk.
@@ -99,6 +102,9 @@ class Committer final : public Partition {
   void Poison(const absl::Status& cause);
   void Count(const Request& answered);
   void Count(const OutcomeCounts& counts);
+
+  // After the decider and the writer have ended.
+  void WriteLastSnapshots(absl::Duration time_max);
 
   // Any thread.
   absl::Status refusal() const;
@@ -144,6 +150,7 @@ class Committer final : public Partition {
   alignas(kApart) Decider decider_;
   std::uint64_t chunk_ = 0;
   Work chunk_work_;
+  bool has_unflushed_snapshots_ = false;
 
   // The writer's and the snapshot writer's threads take turns at the store.
   alignas(kApart) absl::Mutex store_mu_;

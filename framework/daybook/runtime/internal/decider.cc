@@ -72,7 +72,7 @@ void Decider::BeginChunk(std::uint64_t chunk, std::uint64_t durable_chunk) {
     corrections_ = registry_->corrections;
     any_broken_ = cache_.BreakOutdated() || any_broken_;
   }
-  cache_.Shrink(durable_chunk);
+  cache_.Shrink(durable_chunk, [this](CachedState& state) { quiet_.BeforeEviction(state, monotonic_now_); });
   spare_.Refill();
 }
 
@@ -308,6 +308,7 @@ absl::StatusOr<CachedState*> Decider::FindState(const Request& request) {
   if (cached != nullptr) {
     // MustWaitFor and FindUnbroken ensure this.
     DAYBOOK_CHECK(cached->staged_in <= durable_chunk_, "a state is reloaded only when all its events are durable");
+    quiet_.Forget(*cached);
     cache_.Erase(*cached);
   }
   registry_ = request.ops->registry;
@@ -325,7 +326,9 @@ absl::StatusOr<CachedState*> Decider::FindState(const Request& request) {
   state.snapshot_revision = loaded.snapshot_revision;
   state.fingerprint = fingerprint;
   state.loaded_at = monotonic_now_;
-  return cache_.Insert(std::move(state));
+  CachedState* const inserted = cache_.Insert(std::move(state));
+  quiet_.Note(*inserted, monotonic_now_);
+  return inserted;
 }
 
 CommandOutcome Decider::Stage(Request& request, CachedState& state, Decided decided, Work& work) {
@@ -407,6 +410,7 @@ void Decider::StageEvents(codec::EnvelopeFields fields, CachedState& state, std:
   state.staged_in = chunk_;
   cache_.Changed(state, work.bytes - bytes_before);
   NoteSnapshotDue(state);
+  quiet_.Note(state, monotonic_now_);
 }
 
 void Decider::StageOutcome(const Request& request, const CommandOutcome& outcome, Work& work) {
@@ -460,22 +464,14 @@ void Decider::EndChunk(Work& work) {
   inputs_.clear();
   for (CachedState* state : snapshots_due_) {
     state->snapshot_due = false;
-    if (state->broken) continue;
-    SnapshotJob& job = work.snapshots.emplace_back();
-    job.ops = state->ops;
-    job.fingerprint = state->fingerprint;
-    job.stream = state->stream;
-    job.revision = state->revision;
-    job.position = state->position;
-    job.state = state->ops->CloneState(*state->state);
-    state->snapshot_revision = state->revision;
-    state->snapshot_at = monotonic_now_;
+    if (!state->broken) work.snapshots.push_back(TakeSnapshot(*state, monotonic_now_));
   }
   snapshots_due_.clear();
   work.last_chunk = chunk_;
 }
 
 void Decider::DropEverything() {
+  quiet_.Clear();
   cache_.Clear();
   any_broken_ = false;
   forgotten_ += staged_.size();

@@ -16,6 +16,7 @@
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/runtime/internal/cached_parts.h"
 #include "daybook/runtime/internal/follow_ups.h"
+#include "daybook/runtime/internal/quiet_snapshots.h"
 #include "daybook/runtime/internal/spare_rows.h"
 #include "daybook/runtime/internal/staged_tags.h"
 #include "daybook/runtime/internal/state_cache.h"
@@ -61,6 +62,8 @@ class Decider {
 
   // Forgets everything, after a commit that failed.
   void DropEverything();
+
+  QuietSnapshots& quiet_snapshots() { return quiet_; }
 
   std::size_t cache_bytes() const { return cache_.bytes(); }
   std::uint64_t states_loaded() const { return states_loaded_.load(std::memory_order_relaxed); }
@@ -115,6 +118,7 @@ class Decider {
   const PartitionOptions& options_;
   store::EventStore& store_;
   StateCache cache_;
+  QuietSnapshots quiet_;
   Position log_end_;  // with everything that is staged
 
   std::uint64_t chunk_ = 0;

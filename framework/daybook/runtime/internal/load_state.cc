@@ -89,6 +89,7 @@ absl::StatusOr<std::optional<LoadedState>> LoadFromSnapshot(store::EventStore& s
   loaded.position = row.position;
   loaded.snapshot_revision = row.revision;
   if (daybook::internal::SeededBug("snapshot_unchecked") && row.revision >= head.revision) return loaded;
+  if (row.revision == head.revision && row.position == head.position) return loaded;  // the head vouches for it
   const absl::Status folded = FoldRest(store, ops, stream, last, loaded);
   if (folded.code() == absl::StatusCode::kFailedPrecondition) return std::nullopt;
   DAYBOOK_RETURN_IF_ERROR(folded);
@@ -106,7 +107,7 @@ absl::StatusOr<LoadedState> LoadOnce(store::EventStore& store, const AggregateOp
     const absl::StatusOr<std::optional<store::SnapshotRow>> row = store.FindSnapshot(stream);
     if (!row.ok()) {
       loaded.snapshots_ignored = 1;  // the events themselves will show whether the store can be read
-    } else if (row->has_value()) {
+    } else if (row->has_value() && (*row)->revision.value() >= ops.snapshot_revision_min) {
       if ((*row)->revision > head.revision) {  // taken since the head was read, perhaps
         DAYBOOK_ASSIGN_OR_RETURN(head, store.Head(stream));
       }
@@ -142,6 +143,14 @@ absl::StatusOr<LoadedState> LoadStateAt(store::EventStore& store, const Aggregat
   // In a cluster, the store can switch between two reads to a copy that is a little behind. Real damage shows again.
   if (absl::IsDataLoss(loaded.status())) return LoadOnce(store, ops, stream, revision);
   return loaded;
+}
+
+absl::StatusOr<std::optional<LoadedState>> LoadSnapshot(store::EventStore& store, const AggregateOps& ops,
+                                                        const StreamId& stream) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<store::SnapshotRow> row, store.FindSnapshot(stream));
+  if (!row) return std::nullopt;
+  DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, store.Head(stream));
+  return LoadFromSnapshot(store, ops, stream, *row, head, row->revision);
 }
 
 store::SnapshotRow MakeSnapshot(const AggregateOps& ops, const StreamId& stream, Revision revision, Position position,

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -30,6 +31,10 @@ absl::StatusOr<LoadedState> LoadState(store::EventStore& store, const AggregateO
 // Like LoadState, up to a revision that the stream has reached.
 absl::StatusOr<LoadedState> LoadStateAt(store::EventStore& store, const AggregateOps& ops, const StreamId& stream,
                                         Revision revision);
+
+// Returns the state in the stream's snapshot, however short the stream is; nullopt if a load could not use it.
+absl::StatusOr<std::optional<LoadedState>> LoadSnapshot(store::EventStore& store, const AggregateOps& ops,
+                                                        const StreamId& stream);
 
 // A snapshot row of `state`, whose last event is `revision` at `position`. The row's bytes end with a checksum over the
 // whole row (docs/internals/formats/envelope.md).

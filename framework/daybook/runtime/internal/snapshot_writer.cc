@@ -51,7 +51,6 @@ void SnapshotWriter::Stop() {
 
 void SnapshotWriter::Run() {
   std::vector<SnapshotJob> jobs;
-  std::vector<store::SnapshotRow> rows;
   while (true) {
     {
       absl::MutexLock lock(&mu_);
@@ -62,17 +61,17 @@ void SnapshotWriter::Run() {
         jobs.push_back(std::move(queue_.front()));
       }
     }
-    for (const SnapshotJob& job : jobs) {
-      rows.push_back(MakeSnapshot(*job.ops, job.stream, job.revision, job.position, *job.state));
-      if (rows.back().fingerprint != job.fingerprint) rows.pop_back();  // the fold was corrected meanwhile
-    }
-    Write(rows);
-    jobs.clear();
-    rows.clear();
+    Write(jobs);
   }
 }
 
-void SnapshotWriter::Write(const std::vector<store::SnapshotRow>& rows) {
+void SnapshotWriter::Write(std::vector<SnapshotJob>& jobs) {
+  std::vector<store::SnapshotRow> rows;
+  for (const SnapshotJob& job : jobs) {
+    rows.push_back(MakeSnapshot(*job.ops, job.stream, job.revision, job.position, *job.state));
+    if (rows.back().fingerprint != job.fingerprint) rows.pop_back();  // the fold was corrected meanwhile
+  }
+  jobs.clear();
   absl::Status status;
   {
     absl::MutexLock lock(&store_mu_);

@@ -19,7 +19,7 @@ namespace daybook::runtime::internal {
 // Serialises states and writes them as snapshots, on a thread of its own. A full queue skips: a snapshot only saves
 // time.
 //
-// Thread safety: Queue and Stop from one thread at a time each; the figures from any.
+// Thread safety: Stop from one thread at a time; the other methods from any.
 class SnapshotWriter {
  public:
   // `store_mu` is held around every write to the store. All outlive it.
@@ -32,13 +32,15 @@ class SnapshotWriter {
   // Writes what is queued and ends. Idempotent.
   void Stop();
 
+  // Writes on the caller's thread, and removes the jobs. The events they hold are durable.
+  void Write(std::vector<SnapshotJob>& jobs);
+
   std::uint64_t written() const { return written_.load(std::memory_order_relaxed); }
   std::uint64_t skipped() const { return skipped_.load(std::memory_order_relaxed); }
 
  private:
   bool HasEnough() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Run();
-  void Write(const std::vector<store::SnapshotRow>& rows);
 
   CommitPoint& commit_point_;
   store::EventStore& store_;

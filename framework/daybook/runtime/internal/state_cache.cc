@@ -115,11 +115,12 @@ void StateCache::Clear() {
   bytes_.store(0, std::memory_order_relaxed);
 }
 
-void StateCache::Shrink(std::uint64_t durable_chunk) {
+void StateCache::Shrink(std::uint64_t durable_chunk, absl::FunctionRef<void(CachedState&)> before_eviction) {
   // Twice round at most: the first time clears the flags.
   for (std::size_t looks = 2 * by_age_.size(); bytes() > bytes_max_ && looks > 0; --looks) {
     CachedState& oldest = by_age_.back();
     if (!oldest.used && oldest.staged_in <= durable_chunk) {
+      before_eviction(oldest);
       Spill(oldest);
       Erase(oldest);
       continue;

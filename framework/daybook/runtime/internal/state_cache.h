@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/base/strings.h"
@@ -42,6 +43,11 @@ struct CachedState {
   std::uint64_t fingerprint = 0;              // of `ops`, before the load
   bool snapshot_due = false;
   bool used = false;  // since the cache last looked at it
+
+  // These belong to QuietSnapshots.
+  bool is_busy = false;  // it has changed since `waits_since`
+  std::optional<std::list<CachedState*>::iterator> waits_at;
+  absl::Duration waits_since;
 };
 
 // The states of the streams used last, up to a limit in bytes: when it is passed, the oldest go that were not used
@@ -70,7 +76,7 @@ class StateCache {
   void Erase(CachedState& state);
   void Clear();
   // Drops until the limit holds, or the rest is staged in a chunk after `durable_chunk`.
-  void Shrink(std::uint64_t durable_chunk);
+  void Shrink(std::uint64_t durable_chunk, absl::FunctionRef<void(CachedState&)> before_eviction);
 
   std::size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
 

@@ -305,7 +305,7 @@ class SpilledMismatchTest : public RuntimeTest {
     internal::TypedOps<Account>::Of(*state.state).set_balance(1000);
     state.fingerprint = ops_.state_fingerprint();
     cache.Insert(std::move(state));
-    cache.Shrink(0);
+    cache.Shrink(0, [](internal::CachedState& /*state*/) {});
     return internal::TypedOps<Account>::Of(*cache.Load(*store_, ops, StreamId("account", "a"))->state).balance();
   }
 

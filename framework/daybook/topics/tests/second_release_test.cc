@@ -1,6 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <pthread.h>
 
+#include <array>
 #include <cstdint>
 #include <fstream>
 #include <memory>
@@ -12,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
 #include "daybook/app/app.h"
 #include "daybook/app/internal/upgrade/feed_sample.h"
 #include "daybook/app/internal/upgrade/plan_upgrade.h"
@@ -43,16 +46,24 @@ using ::testing::HasSubstr;
 
 constexpr int kStocks = 12;
 
+bool IsSampleThread() {
+  std::array<char, 16> name = {};
+  return pthread_getname_np(pthread_self(), name.data(), name.size()) == 0 &&
+         std::string_view(name.data()) == "late-checks";
+}
+
 // The variables stand for the code of a release.
 struct Stock : runtime::Account {
   static constexpr int kFoldVersion = 1;
   static inline int rare_bonus = 0;
   static inline bool is_grouped = false;
   static inline int factor = 1;
+  static inline absl::Notification* sample_gate = nullptr;
 
   static std::string PlacementOf(std::string_view key) { return std::string(is_grouped ? "all" : key); }
   using Account::Evolve;
   static void Evolve(State& state, const pb::Deposited& event) {
+    if (sample_gate != nullptr && IsSampleThread()) sample_gate->WaitForNotification();
     state.set_balance(state.balance() + factor * event.amount() + (event.note() == "rare" ? rare_bonus : 0));
   }
 };
@@ -337,6 +348,18 @@ TEST_F(SecondReleaseTest, AForgottenFoldVersionIsCorrected) {
   }
   engine_.reset();
   EXPECT_THAT(Plan(), ::testing::Not(HasSubstr("snapshots")));
+}
+
+TEST_F(SecondReleaseTest, AShortStreamIsReplayedUntilTheSampleHasFinished) {
+  absl::Notification gate;
+  Stock::sample_gate = &gate;
+  Stock::factor = 2;
+  std::ofstream(settings_.data_dir + "/folds") << "sampled another\n";
+  EXPECT_EQ(Start(), absl::OkStatus());
+  EXPECT_EQ(engine_->executor<Stock>().Load("0")->state.balance(), 20);
+  gate.Notify();
+  engine_.reset();
+  Stock::sample_gate = nullptr;
 }
 
 TEST_F(SecondReleaseTest, EveryRowIsComparedAfterAReleaseThatIgnoredTheVersion) {

@@ -208,7 +208,9 @@ template <class W>
 int Main(int argc, char** argv) {
   daybook::App app(
       {.name = "bank", .about = "Wallets, for the random test.", .version = "1", .edition = Has("protect") ? 2027 : 0});
-  app.Add<W>({.snapshots = daybook::runtime::SnapshotPolicy::EveryEvents(Has("tight_limits") ? 3 : 100)});
+  using daybook::runtime::SnapshotPolicy;
+  const SnapshotPolicy often = SnapshotPolicy::EveryEvents(3).Or(SnapshotPolicy::WhenQuiet(1));
+  app.Add<W>({.snapshots = Has("tight_limits") ? often : SnapshotPolicy::Default()});
   app.OwnedBy("client_id").Authenticate(daybook::auth::Oidc());
   if (Has("protect")) app.Protect<W>(Own());
   Restrict(app.Command<W, v1::Open>(Method::kPut, "/wallets/{id}"));

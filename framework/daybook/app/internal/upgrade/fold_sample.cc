@@ -63,11 +63,10 @@ absl::StatusOr<std::unique_ptr<StateBox>> RefoldTo(const FoldSample& sample, con
 }
 
 absl::StatusOr<bool> HasOtherSnapshot(const FoldSample& sample, const SampledStream& stream) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<store::SnapshotRow> row, stream.log->FindSnapshot(stream.id));
-  if (!row || row->fingerprint != sample.ops.state_fingerprint()) return false;
-  DAYBOOK_ASSIGN_OR_RETURN(const auto loaded, LoadStateAt(*stream.log, sample.ops, stream.id, row->revision));
-  DAYBOOK_ASSIGN_OR_RETURN(const auto refolded, RefoldTo(sample, stream, loaded.revision));
-  return sample.ops.SerializeState(*loaded.state) != sample.ops.SerializeState(*refolded);
+  DAYBOOK_ASSIGN_OR_RETURN(const auto loaded, LoadSnapshot(*stream.log, sample.ops, stream.id));
+  if (!loaded) return false;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto refolded, RefoldTo(sample, stream, loaded->revision));
+  return sample.ops.SerializeState(*loaded->state) != sample.ops.SerializeState(*refolded);
 }
 
 absl::StatusOr<bool> HasErasure(const FoldSample& sample, const SampledStream& stream) {

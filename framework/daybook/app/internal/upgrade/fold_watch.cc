@@ -1,6 +1,7 @@
 #include "daybook/app/internal/upgrade/fold_watch.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -15,6 +16,12 @@
 #include "daybook/projection/internal/external_model.h"
 
 namespace daybook::app::internal {
+namespace {
+
+// Until the sample has compared the snapshots with this program, a shorter stream is cheap enough to replay.
+constexpr std::uint64_t kUnsampledSnapshotRevisionMin = 100;
+
+}  // namespace
 
 FoldWatch::FoldWatch(const ServiceParts& parts, Engine& engine, std::string program)
     : engine_(engine), program_(std::move(program)), record_(FoldRecord::Read(engine.directory().path)) {
@@ -23,7 +30,10 @@ FoldWatch::FoldWatch(const ServiceParts& parts, Engine& engine, std::string prog
     const auto* const ops = engine.commander(aggregate.category).ops();
     if (ops == nullptr || aggregate.fold.instance_state != nullptr) continue;  // the framework folds processes
     ops->CorrectFold(record_.CorrectionOf(aggregate.category));
-    if (!is_empty) unchecked_[aggregate.category] = ModelsFolding(parts, aggregate.category);
+    if (is_empty) continue;
+    unchecked_[aggregate.category] = ModelsFolding(parts, aggregate.category);
+    if (record_.sampled_by != program_ && !engine.has_external_events())
+      ops->snapshot_revision_min = kUnsampledSnapshotRevisionMin;
   }
 }
 
@@ -84,7 +94,10 @@ absl::Status FoldWatch::CheckLogs(const std::stop_token& stop) {
   for (const AggregatePart& aggregate : engine_.aggregates()) {
     if (!unchecked_.contains(aggregate.category)) continue;
     const absl::Status checked = CheckAggregate(aggregate, stop);
-    if (checked.ok()) unchecked_.erase(aggregate.category);
+    if (checked.ok()) {
+      unchecked_.erase(aggregate.category);
+      engine_.commander(aggregate.category).ops()->snapshot_revision_min = 0;
+    }
     all.Update(checked);
   }
   return all;

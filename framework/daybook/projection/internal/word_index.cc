@@ -15,6 +15,8 @@ namespace {
 constexpr std::size_t kInitialsSkippedMax = 200'000;
 constexpr std::size_t kRangeEntriesMax = 50'000;  // they stay in memory
 constexpr std::size_t kRareWordRowsMax = 64;      // reading more costs more than two seeks
+// Most prefixes match one word, and this completes its range.
+constexpr std::size_t kFirstRangeEntries = kRareWordRowsMax + 2;
 
 std::string InitialTerm(const std::string& term, std::string_view word) {
   std::size_t bytes = 1;
@@ -54,7 +56,10 @@ absl::StatusOr<std::string_view> PrefixSearch::Seek(std::string_view from) {
     if (position.empty() || initial_.value().find(listed_) != std::string_view::npos) return position;
     if (++scan_.initials_skipped > kInitialsSkippedMax) return position;
     next = position;
-    if (scan_.initials_skipped <= kRangeEntriesMax) DAYBOOK_RETURN_IF_ERROR(ReadRangeEntry(from));
+    if (scan_.initials_skipped > kRangeEntriesMax) continue;
+    for (std::size_t left = range_ == nullptr ? kFirstRangeEntries : 1; left > 0 && !is_range_complete_; --left) {
+      DAYBOOK_RETURN_IF_ERROR(ReadRangeEntry(from));
+    }
   }
   return SeekInRange(from);
 }

@@ -22,7 +22,8 @@
 //     prefix.
 //
 // Nothing says in advance which is cheaper. So a search follows the initial, and reads one entry of the range for each
-// entry that it has to skip. Once the range is complete, it switches. This costs at most twice the better choice.
+// entry that it has to skip. The range has a head start of one word. Once it is complete, the search switches. This
+// costs at most about twice the better choice.
 namespace daybook::projection::internal {
 
 // Thread safety: one thread at a time. The scan outlives it.

@@ -510,12 +510,22 @@ class Examiner {
          Question::kLikely});
   }
 
+  // Nothing names the numbers in a text such as 12_7. Oscar's are a product, its stock record, and a checksum.
+  void ExaminePart(const std::string& subject, const Scalars& seen) {
+    const std::map<std::string, std::string> oscar = {{"line_reference/part:1", "product_id"},
+                                                      {"line_reference/part:2", "stockrecord_id"}};
+    const v1::Reference* const own = oscar.contains(subject) ? ForeignKeyOf(table_, oscar.at(subject)) : nullptr;
+    if (own == nullptr) return ExamineValues(subject, seen, Question::kValuesOnly);
+    Ask({"references", subject, own->table(), "Oscar repeats " + oscar.at(subject) + " there", Question::kLikely});
+  }
+
   void ExamineScalars(const v1::Column& column, const std::string& path, const Scalars& seen) {
     if (column.sql_type().starts_with("uuid")) return ExamineUuid(column.name());
     const std::string subject = column.name() + path;
     const std::string name = NameInPath(column.name(), path);
     const std::string last = path.empty() ? name : path.substr(path.rfind('/') + 1);
     if (last.starts_with("url:") || !MentionedWord(path).empty()) return ExamineMention(subject, last, seen);
+    if (last.starts_with("part:")) return ExaminePart(subject, seen);
     const bool has_numbers = HasWord(column.sql_type(), "smallint integer bigint numeric");
     if (column.sql_type().ends_with("ltree") ||
         (seen.are_integers() && !IsNumber(column) && HasWord(name, "path mpath lineage hierarchy")))

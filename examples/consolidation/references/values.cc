@@ -9,7 +9,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
 namespace tables {
@@ -208,6 +210,12 @@ std::string ProseStep(const std::string& text, const Token& number) {
   return is_attached ? "" : "/text:" + word.text;
 }
 
+// Returns whether a text is like 12_7.
+bool IsJoinedNumbers(const std::string& text) {
+  return text.find_first_not_of("0123456789_") == kNowhere && text.find('_') != kNowhere && !text.starts_with('_') &&
+         !text.ends_with('_') && text.find("__") == kNowhere;
+}
+
 class Rewriter {
  public:
   explicit Rewriter(ScalarVisitor visit) : visit_(visit) {}
@@ -221,7 +229,8 @@ class Rewriter {
       return "(" + visit_(path, text.substr(1, text.size() - 2)) + ")";  // a Python tuple
     if (!text.starts_with("gid://") || std::ranges::count(text, '/') != 4) {
       std::string next = Scalar(path, text);
-      return next == text ? Markup(path, text) : next;
+      if (next != text) return next;
+      return IsJoinedNumbers(text) ? Parts(path, text) : Markup(path, text);
     }
     const std::size_t key = text.rfind('/') + 1;
     const std::size_t type = text.rfind('/', key - 2) + 1;
@@ -265,6 +274,13 @@ class Rewriter {
     const std::size_t key = KeyAfterType(text);
     if (key == 0) return visit_(path, text);
     return text.substr(0, key) + visit_(path + PathStep("type:" + text.substr(0, key - 1)), text.substr(key));
+  }
+
+  // Each of the joined numbers can be a key of another table.
+  std::string Parts(const std::string& path, const std::string& text) {
+    std::vector<std::string> parts = absl::StrSplit(text, '_');
+    for (std::size_t i = 0; i < parts.size(); ++i) parts[i] = visit_(absl::StrCat(path, "/part:", i + 1), parts[i]);
+    return absl::StrJoin(parts, "_");
   }
 
   // Visits the integers in the block style that Rails writes.

@@ -14,7 +14,7 @@ from tests.system.consolidation.applications import history
 from tests.system.consolidation.applications.articles.models import Article
 
 Category, Product = get_model("catalogue", "Category"), get_model("catalogue", "Product")
-Order = get_model("order", "Order")
+Order, BasketLine = get_model("order", "Order"), get_model("basket", "Line")
 
 
 def trade(name, rng):
@@ -93,6 +93,8 @@ def describe():
         yield "may view", user, list(get_objects_for_user(user, "order.view_order", accept_global_perms=False))
     for order in Order.objects.all():
         yield "order", order, order.user, order.total_incl_tax, [(x.product, x.quantity) for x in order.lines.all()]
+    for line in BasketLine.objects.all():
+        yield "basket line", line.product, line.line_reference == f"{line.product_id}_{line.stockrecord_id}"
     for product in Product.objects.all():
         yield "product", product, list(product.categories.all())
     for article in Article.objects.all():

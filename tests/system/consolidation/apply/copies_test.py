@@ -151,6 +151,14 @@ class CopiesTest(ApplyCase):
                    ["Task 31, task #31 and user no. 11, in 1 day|team_1.pdf"])
         self.assertIn("Not checked:", self.verify().stdout)
 
+    def test_each_number_that_an_underscore_joins_has_its_own_rule(self):
+        self.create(MODELS + "CREATE TABLE line (id serial PRIMARY KEY, code text)")
+        rows = self.fill("INSERT INTO line VALUES (1, '1_1'), (2, '1_1_2868114417'), (3, '1__1')")
+        self.assertCountEqual(self.questions(), ["line.code/part:1=?", "line.code/part:2=?"])
+        self.accept_proposals("--references=line.code/part:1=desk_team,line.code/part:2=desk_task")
+        self.deliver(rows)
+        self.check("SELECT code FROM line ORDER BY id", ["21_31", "21_31_2868114417", "1__1"])
+
     def test_verify_examines_the_rows_outside_the_sample(self):
         self.create(MODELS + "CREATE TABLE log (id int PRIMARY KEY, data json, raw bytea, x int, wide json)")
         self.deliver(self.fill(""))

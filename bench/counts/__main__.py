@@ -58,6 +58,8 @@ def run(given: argparse.Namespace) -> None:
 
         if given.only != "native":
             for work, figures in table.items():
+                if WORKLOADS[work.split()[0]].is_timed:
+                    continue
                 say(f"{work}: counting under callgrind")
                 figures.update(callgrind.count(service_of(work), given.steps, given.keep))
         if given.only != "callgrind":

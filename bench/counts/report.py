@@ -10,9 +10,13 @@ Figures = dict[str, Parts]
 DECIMALS = {"instructions": 0, "in models": 0, "allocations": 1, "system calls": 2, "stored bytes": 0, "CPU µs": 1}
 TARGETS = {("command", "instructions"): 64_000, ("command", "allocations"): 42, ("command", "system calls"): 2.8,
            ("batch", "instructions"): 60_000, ("transfer", "instructions"): 540_000,
-           ("atomic", "instructions"): 340_000, ("atomic", "allocations"): 450}
+           ("atomic", "instructions"): 340_000, ("atomic", "allocations"): 450, ("account", "instructions"): 71_000,
+           ("page", "instructions"): 1_300_000, ("sorted", "instructions"): 550_000, ("range", "instructions"): 720_000,
+           ("common", "instructions"): 850_000, ("rare", "instructions"): 2_400_000, ("newrow", "in models"): 230_000,
+           ("change", "in models"): 190_000}
 CPU_RATIOS = {("batch", "command"): None, ("transfer", "relay"): None, ("atomic", "transfer"): 0.7,
-              ("atomic", "relay"): 2.9}
+              ("atomic", "relay"): 2.9, ("manysagas", "sagas"): 1.5}
+INSTRUCTION_RATIOS = {("token", "command"): 1.1, ("restart", "batch"): 1.8}
 
 
 def shown(figure: str, value: float | None) -> str:
@@ -46,9 +50,10 @@ def text_of(table: dict[str, Figures]) -> str:
     for (work, figure), target in TARGETS.items():
         if value := totals.get((work, figure)):
             lines.append(f"{work}: {shown(figure, value)} {figure}{verdict(value, target)}")
-    if ("token", "instructions") in totals and ("command", "instructions") in totals:
-        ratio = totals["token", "instructions"] / totals["command", "instructions"]
-        lines.append(f"token: {ratio:.3f} times the instructions of command{verdict(ratio, 1.1)}")
+    for (work, baseline), limit in INSTRUCTION_RATIOS.items():
+        if (work, "instructions") in totals and (baseline, "instructions") in totals:
+            ratio = totals[work, "instructions"] / totals[baseline, "instructions"]
+            lines.append(f"{work}: {ratio:.3f} times the instructions of {baseline}{verdict(ratio, limit)}")
     for (work, baseline), ratio_max in CPU_RATIOS.items():
         if (work, "CPU µs") in totals and (baseline, "CPU µs") in totals:
             ratio = totals[work, "CPU µs"] / totals[baseline, "CPU µs"]

@@ -7,9 +7,9 @@ import pathlib
 import time
 from collections.abc import Iterator, Sequence
 
-from bench.counts.lists import Change, Common, NewRow, Prefix, Range, Rare, Sorted
+from bench.counts import lists, sagas, workloads
 from bench.counts.waves import PATIENCE_SECONDS, Client
-from bench.counts.workloads import Atomic, Batch, Command, Page, Relay, Replay, Token, Transfer, Workload
+from bench.counts.workloads import Workload
 from bench.harness.processor import await_idle
 from bench.harness.services import metric
 from bench.harness.worker import Worker
@@ -17,9 +17,11 @@ from stack import web
 from stack.base import HOST, Problem, free_ports, say, wait_until
 
 WARM_UP_STEPS = 2
-WORKLOADS: dict[str, type[Workload]] = {
-    kind.__name__.lower(): kind for kind in (Command, Token, Batch, Replay, Transfer, Atomic, Relay, Page, NewRow,
-                                             Change, Sorted, Range, Common, Rare, Prefix)}
+WORKLOADS: dict[str, type[Workload]] = {kind.__name__.lower(): kind for kind in (
+    workloads.Command, workloads.Token, workloads.Batch, workloads.Restart, workloads.Replay,
+    workloads.Account, workloads.Transfer, workloads.Atomic, workloads.Relay, workloads.Page,
+    lists.NewRow, lists.Change, lists.Sorted, lists.Range, lists.Common, lists.Rare, lists.Prefix,
+    sagas.Sagas, sagas.ManySagas)}
 
 
 class Service:
@@ -74,7 +76,9 @@ class Service:
 
     def run(self, steps: int) -> int:
         """Returns the number of units."""
+        steps = 1 if self.workload.is_timed else steps
         self.client.run([wave for _ in range(steps) for wave in self.workload.step()])
+        self.workload.ask_admin(self.admin)
         units = steps * self.workload.units_per_step
         self.units += units
         return units

@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from bench.counts.waves import Wave, request
+from stack.base import Problem
 from stack.tokens import SigningKey, base64url
 
 WIDTH = 64  # requests in a wave, or commands in a batch
@@ -26,6 +27,7 @@ class Workload:
     flags: Sequence[str] = ()
     units_per_step = WIDTH
     stores = True
+    is_timed = False  # its cost depends on the clock, so it is not counted, and a round has one step
 
     def __init__(self, banks_address: str) -> None:
         self.banks_address = banks_address
@@ -44,6 +46,9 @@ class Workload:
 
     def step(self) -> list[Wave]:
         raise NotImplementedError
+
+    def ask_admin(self, port: int) -> None:
+        """Does the part of a step that uses the admin listener."""
 
     def new_id(self) -> str:
         return str(uuid.UUID(bytes=self.random.randbytes(16), version=4))
@@ -87,6 +92,30 @@ class Batch(Command):
         return [Wave([request("POST /operations:batch", {"requests": self.commands()})])]
 
 
+class Restart(Batch):
+    """the same after a restart, as the first command on one of 15,000 aggregates with ten events"""
+
+    stores = False
+    aggregates = 15_000
+
+    def __init__(self, banks_address: str) -> None:
+        super().__init__(banks_address)
+        self.keys = [self.new_id() for _ in range(self.aggregates)]
+
+    def batch(self, keys: Sequence[str]) -> Wave:
+        writes = [one | {"path": f"/notes/{key}:add"} for one, key in zip(self.commands(), keys, strict=False)]
+        return Wave([request("POST /operations:batch", {"requests": writes})])
+
+    def history(self) -> list[Wave]:
+        keys = self.random.sample(self.keys * 10, 10 * self.aggregates)
+        return [self.batch(keys[first:first + WIDTH]) for first in range(0, len(keys), WIDTH)]
+
+    def step(self) -> list[Wave]:
+        if len(self.keys) < WIDTH:
+            raise Problem("restart: all aggregates have had their first command.", "Use fewer steps or rounds.")
+        return [self.batch([self.keys.pop() for _ in range(WIDTH)])]
+
+
 class Replay(Batch):
     """one of these events, folded by runtime::Replay"""
 
@@ -98,6 +127,21 @@ class Replay(Batch):
 
     def step(self) -> list[Wave]:
         return [Wave([request("POST /replay")])]
+
+
+class Account(Workload):
+    """PUT /accounts of the transfers example, with an idempotency key and a 200-byte event"""
+
+    program = "examples/transfers/transfers"
+    sent = 0
+
+    def step(self) -> list[Wave]:
+        self.sent += WIDTH
+        return [Wave([self.put((self.sent + i) % AGGREGATES) for i in range(WIDTH)])]
+
+    def put(self, number: int) -> bytes:
+        body = {"net_debit_cap": "1", "endpoint": base64.b64encode(self.random.randbytes(144)).decode()}
+        return request(f"PUT /accounts/a{number}.USD", body, {"Idempotency-Key": self.new_id()})
 
 
 class Transfer(Workload):

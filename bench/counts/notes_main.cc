@@ -26,7 +26,8 @@ class ReplayRoute final : public app::Extension {
 
 int Main(int argc, char** argv) {
   App app({.name = "notes", .about = "The service whose costs are counted.", .version = "1"});
-  app.Add<Notes>().Command<Notes, daybook_bench::v1::AddNote>(http::Method::kPost, "/notes/{id}:add");
+  app.Add<Notes>({.snapshots = runtime::SnapshotPolicy::Recommended()});
+  app.Command<Notes, daybook_bench::v1::AddNote>(http::Method::kPost, "/notes/{id}:add");
   return app.Authenticate(auth::Oidc()).With(std::make_unique<ReplayRoute>()).Main(argc, argv);
 }
 

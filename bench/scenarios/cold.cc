@@ -50,7 +50,7 @@ class UuidNotes {
     auto partition = runtime::Partition::Start(options, *store_);
     DAYBOOK_CHECK(partition.ok(), partition.status().ToString());
     partition_ = *std::move(partition);
-    notes_.emplace(*partition_, kNotesOptions);
+    notes_.emplace(*partition_);
   }
 
   // Returns the commands per second of CPU time, including the background work that they cause.

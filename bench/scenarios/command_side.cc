@@ -34,7 +34,7 @@ CommandSide::CommandSide(CommandSideOptions options)
   auto partition = runtime::Partition::Start({.spill_directory = options_.path}, *store_);
   DAYBOOK_CHECK(partition.ok(), partition.status().ToString());
   partition_ = *std::move(partition);
-  notes_.emplace(*partition_, kNotesOptions);
+  notes_.emplace(*partition_);
 }
 
 std::size_t CommandSide::BytesOfLastEvent() const {

@@ -18,9 +18,6 @@
 
 namespace daybook::bench {
 
-// As in a service.
-inline const runtime::Executor<Notes>::Options kNotesOptions = {.snapshots = runtime::SnapshotPolicy::Default()};
-
 struct CommandSideOptions {
   std::string path;
   std::uint32_t format = store::RocksEventStoreOptions().format;

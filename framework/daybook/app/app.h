@@ -59,7 +59,7 @@ struct AppInfo {
 };
 
 struct AggregateOptions {
-  runtime::SnapshotPolicy snapshots = runtime::SnapshotPolicy::Default();
+  runtime::SnapshotPolicy snapshots = runtime::SnapshotPolicy::EveryEvents(100);
   codec::Upcasters upcasters;  // applied for commands, tags, read models and topics::AggregatesOf(app)
 };
 

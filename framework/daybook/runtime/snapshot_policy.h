@@ -33,8 +33,8 @@ class SnapshotPolicy {
  public:
   using Predicate = std::function<bool(const SnapshotFacts&)>;
 
-  // The policy of App::Add.
-  static SnapshotPolicy Default() { return EveryEvents(100).Or(WhenQuiet(4)); }
+  // Suits many short streams: it also makes their first command after a restart cheap.
+  static SnapshotPolicy Recommended() { return EveryEvents(100).Or(WhenQuiet(4)); }
   static SnapshotPolicy Never() { return SnapshotPolicy(); }
   // A load never replays many more than `events` (but see NotMoreOftenThan).
   static SnapshotPolicy EveryEvents(std::uint64_t events) {

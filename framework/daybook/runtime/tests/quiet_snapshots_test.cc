@@ -39,7 +39,7 @@ class QuietChoiceTest : public ::testing::Test {
     return std::ssize(std::exchange(quiet_.taken(), {}));
   }
 
-  const internal::TypedOps<Account> ops_{SnapshotPolicy::Default(), {}};
+  const internal::TypedOps<Account> ops_{SnapshotPolicy::Recommended(), {}};
   std::deque<internal::CachedState> states_;
   QuietSnapshots quiet_;
   absl::Duration now_;
@@ -75,7 +75,7 @@ TEST_F(QuietChoiceTest, EachTickHasABudgetThatEvictionsShare) {
 
 class QuietSnapshotsTest : public RuntimeTest {
  protected:
-  void SetUp() override { Start(Options(), SnapshotPolicy::Default()); }
+  void SetUp() override { Start(Options(), SnapshotPolicy::Recommended()); }
 
   void Start(const PartitionOptions& options, SnapshotPolicy policy) {
     accounts_.reset();
@@ -104,7 +104,7 @@ TEST_F(QuietSnapshotsTest, AnIdlePartitionTakesThem) {
 TEST_F(QuietSnapshotsTest, AnEvictedStateIsTaken) {
   PartitionOptions options = Options();
   options.state_cache_bytes_max = 1;
-  Start(options, SnapshotPolicy::Default());
+  Start(options, SnapshotPolicy::Recommended());
   Fill("a", 4);
   Fill("b", 1);
   EXPECT_TRUE(testing::Eventually([&] { return SnapshotOf("a") == 4; }));
@@ -112,7 +112,7 @@ TEST_F(QuietSnapshotsTest, AnEvictedStateIsTaken) {
 
 TEST_F(QuietSnapshotsTest, AnOrderlyStopTakesThemAndTheNextStartUsesThem) {
   Fill("a", 5);
-  Start(Options(), SnapshotPolicy::Default());
+  Start(Options(), SnapshotPolicy::Recommended());
   EXPECT_EQ(SnapshotOf("a"), 5U);
   ASSERT_TRUE(Do("a", Deposit(1)).ok());
   EXPECT_EQ(Balance("a"), 41);
@@ -122,7 +122,7 @@ TEST_F(QuietSnapshotsTest, AnOrderlyStopTakesThemAndTheNextStartUsesThem) {
 TEST_F(QuietSnapshotsTest, AStopWithoutGraceTakesNone) {
   Fill("a", 5);
   partition_->Stop(absl::ZeroDuration());
-  Start(Options(), SnapshotPolicy::Default());
+  Start(Options(), SnapshotPolicy::Recommended());
   EXPECT_EQ(SnapshotOf("a"), 0U);
 }
 
@@ -141,7 +141,7 @@ TEST_F(QuietSnapshotsTest, AStateInWhichUserCodeThrewIsNotTaken) {
   pb::Deposit failing = Deposit(1000);
   failing.set_note("throw in evolve");
   ASSERT_FALSE(Do("a", failing).ok());
-  Start(Options(), SnapshotPolicy::Default());
+  Start(Options(), SnapshotPolicy::Recommended());
   EXPECT_EQ(SnapshotOf("a"), 0U);
   EXPECT_EQ(Balance("a"), 30);
 }

@@ -210,7 +210,7 @@ int Main(int argc, char** argv) {
       {.name = "bank", .about = "Wallets, for the random test.", .version = "1", .edition = Has("protect") ? 2027 : 0});
   using daybook::runtime::SnapshotPolicy;
   const SnapshotPolicy often = SnapshotPolicy::EveryEvents(3).Or(SnapshotPolicy::WhenQuiet(1));
-  app.Add<W>({.snapshots = Has("tight_limits") ? often : SnapshotPolicy::Default()});
+  app.Add<W>({.snapshots = Has("tight_limits") ? often : SnapshotPolicy::Recommended()});
   app.OwnedBy("client_id").Authenticate(daybook::auth::Oidc());
   if (Has("protect")) app.Protect<W>(Own());
   Restrict(app.Command<W, v1::Open>(Method::kPut, "/wallets/{id}"));

@@ -283,11 +283,12 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
     return ReadCopy(*copy, question, answer);
   }
 
-  // A caller with another PlacementOf would take an existing aggregate for a new one.
+  // A query service with another PlacementOf would take an existing aggregate for a new one. The instances of a cluster
+  // compare their placement with the logs themselves, and their consoles look for a stream in every partition.
   absl::Status ConfirmPlacement(const v1::ReadRequest& question, v1::ReadAnswer& answer) const {
     const std::optional<StreamId> stream = StreamId::Parse(question.events().stream());
-    // Process managers keep a stream with a reserved key in every partition.
-    if (!stream || stream->key() == "~from" || !served_.router.HasCategory(stream->category())) return absl::OkStatus();
+    if (!served_.options.describe || !stream || !served_.router.HasCategory(stream->category()))
+      return absl::OkStatus();
     DAYBOOK_ASSIGN_OR_RETURN(const PartitionId home, served_.partition.PartitionOf(*stream));
     if (home.value() != question.partition()) return PlacementDiffers(stream->category());
     answer.set_is_placed_here(true);

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
@@ -177,7 +178,8 @@ absl::StatusOr<std::vector<Entry>> ReadStream(const Source& source, std::string_
   if (!id) return entries;
   for (const auto& [partition, log] : source.logs) {
     if (!entries.empty() || log.end() == Position()) continue;
-    DAYBOOK_RETURN_IF_ERROR(Append(partition, *log.read_stream(*id, from, direction), limit, entries));
+    const absl::Status read = Append(partition, *log.read_stream(*id, from, direction), limit, entries);
+    if (ReasonOf(read) != "PLACEMENT_DIFFERS") DAYBOOK_RETURN_IF_ERROR(read);  // otherwise, it is in another log
   }
   return entries;
 }

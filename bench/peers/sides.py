@@ -31,7 +31,7 @@ PEERS = (
          EMBEDDED),
     Side("varvedb", "VarveDB", "the event and its index entries: one LMDB transaction per event", EMBEDDED),
     Side("postgres", "PostgreSQL table", IN_THE_LOG,
-         f"{SERVER} There is no framework and no state cache. Each event is one transaction, on one of 64 connections.",
+         f"{SERVER} The client uses plain SQL, caches no state, and commits each event on one of 64 connections.",
          table="events"),
     Side("axon", "Axon 5.0", IN_THE_LOG,
          f"{SERVER} This version has no state cache and no snapshots, so each command reads its whole stream through "

@@ -1,5 +1,5 @@
 // Joins the trees of a nested set. A decision gives a root a parent, and the application then rebuilds the positions.
-// These no longer equal the source's, so they are checked against the parents instead.
+// Rebuilt positions differ from the source's, so they are checked against the parent references.
 #ifndef DAYBOOK_CONSOLIDATION_APPLY_NESTED_SETS_H_
 #define DAYBOOK_CONSOLIDATION_APPLY_NESTED_SETS_H_
 

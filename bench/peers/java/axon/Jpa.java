@@ -32,7 +32,7 @@ final class Jpa implements EntityManagerProvider, TransactionManager {
 
     @Override
     public EntityManager getEntityManager() {
-        Session session = Objects.requireNonNull(current.get(), "there is no transaction on this thread");
+        Session session = Objects.requireNonNull(current.get(), "this thread has no active transaction");
         return new SessionDelegatorBaseImpl((SessionImplementor) session) {
             @Override
             public void close() { } // Axon closes it after each use, but the transaction owns it.

@@ -11,7 +11,7 @@
 // Thread safety: any thread.
 namespace daybook::app::internal {
 
-// Finds a field by its name, or else by its name in camel case. Returns null if there is none.
+// Returns the field with this proto name or camel-case name, or null. The proto name takes precedence.
 const google::protobuf::FieldDescriptor* FindJsonField(const google::protobuf::Descriptor& type, std::string_view name);
 
 // Reads an object whose members are all booleans, integers, or strings without escapes, for singular fields of those

@@ -130,7 +130,7 @@ absl::Status AwaitReplication(runtime::Partition& partition) {
 
 absl::Status PlacementDiffers(std::string_view category) {
   return WithReason(
-      absl::UnavailableError(absl::StrCat("This process and the one that has the log differ in the PlacementOf of ",
+      absl::UnavailableError(absl::StrCat("This query service and its command side use a different PlacementOf for ",
                                           ToAbsl(category), ". An operator must run the same release on both.")),
       "PLACEMENT_DIFFERS");
 }

@@ -1,6 +1,7 @@
 #include "consolidation/apply/duplicates.h"
 
 #include <cstdint>
+#include <deque>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,9 @@ namespace {
 // Most guesses are wrong, and a table's first rows already show that.
 constexpr char kFirstRows[] = "1000";
 constexpr char kAllRows[] = "ALL";
+// Fewer values are unique by chance, so they suggest no rule without a telling name.
+constexpr int kValuesMin = 10;
+constexpr int kScopesTriedMax = 500;
 
 constexpr char kRepeatsSql[] = R"(
 SELECT FROM (SELECT $1 FROM $0 t WHERE $2 LIMIT $3) chosen GROUP BY $4 HAVING count(*) > 1 LIMIT 1)";
@@ -63,7 +67,8 @@ Wording WordingOf(const Table& table, const ImpliedRule& rule) {
     case ImpliedRule::kFile:
       return {"files of its own", absl::StrCat("Copy one file to a new name, and set that name ", kSetAdvice)};
     default:
-      return {"unique values", absl::StrCat("Change one value ", kSetAdvice)};
+      return {rule.ignores_case ? "unique values, ignoring case and outer spaces" : "unique values",
+              absl::StrCat("Change one value ", kSetAdvice)};
   }
 }
 
@@ -78,24 +83,21 @@ class Judge {
   absl::StatusOr<std::string> Run() {
     const Columns declared = DeclaredScope(table_, rule_);
     is_declared_ = !declared.empty();
+    DAYBOOK_ASSIGN_OR_RETURN(const bool has_values, HasEnoughValues());
+    if (!has_values) return "";
     DAYBOOK_ASSIGN_OR_RETURN(const Verdict whole, Try(declared));
-    if (whole != kNoRule) return text_;
-    // A rule that holds within one column also holds within every pair that has it.
-    Columns too_wide;
-    for (const std::size_t scope : ScopesOf(table_, rule_)) {
-      DAYBOOK_ASSIGN_OR_RETURN(const Verdict single, Try({scope}));
-      if (single == kBroken) return text_;
-      if (single == kNoRule) too_wide.push_back(scope);
-    }
-    for (std::size_t first = 0; first < too_wide.size(); ++first) {
-      for (std::size_t second = first + 1; second < too_wide.size() && text_.empty(); ++second)
-        DAYBOOK_RETURN_IF_ERROR(Try({too_wide[first], too_wide[second]}).status());
-    }
+    if (whole == kNoRule && !is_declared_) DAYBOOK_RETURN_IF_ERROR(SearchScopes());
     return text_;
   }
 
  private:
   enum Verdict : std::uint8_t { kHolds, kNoRule, kBroken };
+
+  // A scope that is too wide for the rule, and the columns that could narrow it.
+  struct WideScope {
+    Columns columns;
+    Columns additions;
+  };
 
   // The SQL of the values that rows must not share, with the names v0, v1 and so on.
   struct Grouping {
@@ -118,8 +120,19 @@ class Judge {
     return found.size() > 0;
   }
 
-  // Rows of one source may share a file, and a declared rule needs no evidence.
-  bool NeedsEvidence() const { return !is_declared_ && rule_.kind != ImpliedRule::kFile; }
+  absl::StatusOr<bool> HasEnoughValues() const {
+    if (rule_.kind != ImpliedRule::kValue) return true;
+    const std::string sql =
+        absl::StrCat("SELECT FROM ", table_.sql, " t WHERE ", rule_.condition, " OFFSET ", kValuesMin - 1, " LIMIT 1");
+    for (auto& [name, source] : sources_) {
+      DAYBOOK_ASSIGN_OR_RETURN(const auto found, source.Query(sql));
+      if (found.size() > 0) return true;
+    }
+    return false;
+  }
+
+  // Rows of one source may share a file, and a declared rule needs no evidence. It declares nothing about case.
+  bool NeedsEvidence() const { return (!is_declared_ || rule_.ignores_case) && rule_.kind != ImpliedRule::kFile; }
 
   absl::StatusOr<bool> IsRefuted(const Grouping& by, const char* rows) const {
     if (!NeedsEvidence()) return false;
@@ -162,13 +175,54 @@ class Judge {
     return kBroken;
   }
 
+  // If a source repeats a value within all these columns, it also repeats it within any subset.
+  absl::StatusOr<bool> CanBeNarrowed(const WideScope& wide) const {
+    if (wide.additions.empty()) return false;
+    Columns narrowest = wide.columns;
+    narrowest.insert(narrowest.end(), wide.additions.begin(), wide.additions.end());
+    for (const char* rows : {kFirstRows, kAllRows}) {
+      DAYBOOK_ASSIGN_OR_RETURN(const bool is_refuted, IsRefuted(GroupingOf(narrowest), rows));
+      if (is_refuted) return false;
+    }
+    return true;
+  }
+
+  // Tries wider scopes first. A rule that holds within a scope also holds within every narrower one.
+  absl::Status SearchScopes() {
+    int tried = 0;
+    for (std::deque<WideScope> open = {{{}, ScopesOf(table_, rule_)}}; !open.empty(); open.pop_front()) {
+      DAYBOOK_ASSIGN_OR_RETURN(const bool can_be_narrowed, CanBeNarrowed(open.front()));
+      if (!can_be_narrowed) continue;
+      std::vector<WideScope> narrower;
+      for (const std::size_t addition : open.front().additions) {
+        if (++tried > kScopesTriedMax) {
+          text_ = absl::StrCat(Subject(),
+                               ": it has too many possible scopes to check. Decide with plan --unique=", Subject(),
+                               "=none, or =per:COLUMN");
+          return absl::OkStatus();
+        }
+        Columns scope = open.front().columns;
+        scope.push_back(addition);
+        DAYBOOK_ASSIGN_OR_RETURN(const Verdict verdict, Try(scope));
+        if (verdict == kBroken) return absl::OkStatus();
+        if (verdict == kHolds) continue;
+        for (WideScope& earlier : narrower) earlier.additions.push_back(addition);
+        narrower.push_back({std::move(scope), {}});
+      }
+      open.insert(open.end(), narrower.begin(), narrower.end());
+    }
+    return absl::OkStatus();
+  }
+
+  std::string Subject() const { return table_.name + "." + table_.columns[rule_.column].source.name(); }
+
   std::string Describe(const Columns& scope, const postgres::Result& groups) const {
-    const std::string subject = table_.name + "." + table_.columns[rule_.column].source.name();
+    const std::string subject = Subject();
     const std::string per = absl::StrJoin(
         scope, "+", [&](std::string* text, std::size_t index) { *text += table_.columns[index].source.name(); });
     const Wording wording = WordingOf(table_, rule_);
     return absl::StrCat(subject, per.empty() ? "" : " per ", per, ": ",
-                        is_declared_ ? "the plan asks for " : "each source has ", wording.rule,
+                        is_declared_ && !rule_.ignores_case ? "the plan asks for " : "each source has ", wording.rule,
                         ", unlike the destination. Cases: ", groups.value(0, 0).value_or(""), ", such as ",
                         groups.value(0, 2).value_or(""), ", and ", groups.value(0, 3).value_or(""), ". ",
                         wording.remedy, ". If the application allows this, decide with plan --unique=", subject,

@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/substitute.h"
 #include "consolidation/apply/nested_sets.h"
 #include "consolidation/plan.h"
 #include "consolidation/references/names.h"
@@ -17,10 +18,11 @@ constexpr char kNameWords[] =
     "barcode code codename domain email guid handle host hostname identifier isbn key label login name no nr number "
     "path permalink ref reference sku slug token uid upc uri url username uuid";
 constexpr char kScopeWords[] = "country currency kind lang language locale namespace scope site tenant type";
-// A relative name with the extension of a typical upload.
-constexpr char kFilePattern[] =
-    R"('^[^/:\n][^:\n]*\.(avif|bmp|csv|docx?|eml|epub|gif|gz|heic|ico|jpe?g|json|mov|mp[34]|od[pst]|ogg|pdf|png|)"
-    R"(pptx?|rtf|svg|tar|tiff?|txt|wav|web[mp]|xlsx?|xml|zip)$')";
+constexpr char kFileWords[] = "attachment avatar document file filename image logo photo picture thumbnail upload";
+// Other dotted names are more often domains, addresses or classes.
+constexpr char kUploadExtensions[] =
+    "avif|bmp|csv|docx?|eml|epub|gif|gz|heic|ico|jpe?g|json|mov|mp[34]|od[pst]|ogg|pdf|png|pptx?|rtf|svg|tar|tiff?|txt|"
+    "wav|web[mp]|xlsx?|xml|zip";
 
 bool IsPlainText(const v1::Column& column) { return !column.as_text() && HasWord(column.sql_type(), "text character"); }
 
@@ -54,6 +56,43 @@ std::optional<ImpliedRule> RootRule(const Table& table) {
   return ImpliedRule{ImpliedRule::kRoot, parent->columns.front(), condition};
 }
 
+// Selects the names with the extension of a typical upload, and the paths with any extension but a template's. In a
+// column that is named like a file, it selects every name. A URL means the same file in all sources.
+ImpliedRule FileRule(const Table& table, std::size_t index) {
+  const std::string value = ValueSql(table.columns[index]);
+  const std::vector<std::string> words = WordsOf(table.columns[index].source.name());
+  const bool is_named = !words.empty() && HasWord(words.back(), kFileWords);
+  const std::string ending = absl::StrCat(R"((\.()", kUploadExtensions, R"()|[/\\][^/\\ ]+\.(?!html?$)[a-z]\w{0,7})$)");
+  return {ImpliedRule::kFile, index,
+          absl::StrCat("octet_length(", value, ") BETWEEN 1 AND 1024 AND ", value, R"( ~* '^([a-z]:)?[^:\n]+$')",
+                       is_named ? "" : absl::StrCat(" AND ", value, " ~* '", ending, "'")),
+          value};
+}
+
+// An identifier can have any name. Its values are then single words, or integers that count nothing.
+std::optional<ImpliedRule> ValueRule(const Table& table, std::size_t index) {
+  const v1::Column& column = table.columns[index].source;
+  const auto translates_it = [&](const v1::LooseReference& reference) {
+    return reference.column() == column.name() && reference.path().empty();
+  };
+  if (table.CountReferences(index) > 0 || index == table.tree_column || absl::c_linear_search(table.key, index) ||
+      absl::c_any_of(table.planned.loose_references(), translates_it))
+    return std::nullopt;
+  if (column.type() == v1::INTEGER &&
+      (IsNamedLikeQuantity(column.name()) || HasWord(column.name(), "lft left nleft rght rgt right nright")))
+    return std::nullopt;
+  const std::string value = ValueSql(table.columns[index]);
+  const std::string is_word = absl::Substitute(R"(octet_length($0::text) <= 255 AND $0::text ~ '^\S+$$')", value);
+  return ImpliedRule{ImpliedRule::kValue, index, is_word, value};
+}
+
+// Applications often look up addresses and user names in any case.
+ImpliedRule IgnoringCase(const Table& table, ImpliedRule rule) {
+  rule.value = absl::StrCat("lower(btrim(t.", table.columns[rule.column].sql, R"(::text)) COLLATE "C")");
+  rule.ignores_case = true;
+  return rule;
+}
+
 std::optional<ImpliedRule> ColumnRule(const Table& table, std::size_t index) {
   const Column& column = table.columns[index];
   const std::string& name = column.source.name();
@@ -73,7 +112,7 @@ std::optional<ImpliedRule> ColumnRule(const Table& table, std::size_t index) {
     return ImpliedRule{ImpliedRule::kFlag, index, "lower(" + value + "::text) IN ('1', 't', 'true', 'y', 'yes')"};
   const bool is_name = is_scalar && HasWord(words.back(), kNameWords) && !HasWord(name, "first last middle given");
   if (!is_name && !absl::c_linear_search(table.copied_serials, index) && DecisionOn(table, index) == nullptr)
-    return std::nullopt;
+    return is_scalar ? ValueRule(table, index) : std::nullopt;
   return ImpliedRule{ImpliedRule::kName, index, value + "::text <> ''", value};
 }
 
@@ -85,22 +124,26 @@ std::vector<ImpliedRule> ImpliedRulesOf(const Table& table) {
   for (const std::size_t index : table.all) {
     const v1::Uniqueness* const decision = DecisionOn(table, index);
     if (decision != nullptr && decision->per().empty()) continue;
-    if (decision == nullptr && IsPlainText(table.columns[index].source)) {
-      const std::string value = ValueSql(table.columns[index]);
-      const std::string is_file = absl::StrCat("octet_length(", value, ") <= 1024 AND ", value, " ~* ", kFilePattern);
-      rules.push_back({ImpliedRule::kFile, index, is_file, value});
-    }
-    if (const auto rule = root && root->column == index ? root : ColumnRule(table, index)) rules.push_back(*rule);
+    const bool is_text = IsPlainText(table.columns[index].source);
+    if (decision == nullptr && is_text) rules.push_back(FileRule(table, index));
+    const auto rule = root && root->column == index ? root : ColumnRule(table, index);
+    if (!rule) continue;
+    rules.push_back(*rule);
+    if (is_text && (rule->kind == ImpliedRule::kName || rule->kind == ImpliedRule::kValue))
+      rules.push_back(IgnoringCase(table, *rule));
   }
   return rules;
 }
 
 Columns ScopesOf(const Table& table, const ImpliedRule& rule) {
-  if (rule.kind != ImpliedRule::kRoot && rule.kind != ImpliedRule::kFlag && rule.kind != ImpliedRule::kName) return {};
+  if (rule.kind == ImpliedRule::kOnlyRow || rule.kind == ImpliedRule::kReference || rule.kind == ImpliedRule::kFile)
+    return {};
   Columns scopes = table.all;
   std::erase_if(scopes, [&](std::size_t index) {
     const v1::Column& column = table.columns[index].source;
     if (index == rule.column || table.key == Columns{index}) return true;
+    // Almost any column is unique within some reference.
+    if (rule.kind == ImpliedRule::kValue && !HasWord(column.name(), kScopeWords)) return true;
     if (index == table.tree_column) return table.planned.tree().step_length() == 0;
     const bool is_scalar = IsNumber(column) || IsPlainText(column) || column.sql_type() == "uuid";
     return table.CountReferences(index) == 0 &&

@@ -13,13 +13,15 @@ namespace tables::apply {
 
 // Among the rows with `condition` and the same scope, no two have the same `value`. The SQL calls the table t.
 struct ImpliedRule {
-  enum Kind : std::uint8_t { kRoot, kFlag, kOnlyRow, kReference, kName, kFile };
+  // kName is a column that is named like an identifier. For kValue, only the values suggest one.
+  enum Kind : std::uint8_t { kRoot, kFlag, kOnlyRow, kReference, kName, kValue, kFile };
 
   Kind kind = kName;
   std::size_t column = 0;  // names the rule in --unique
   std::string condition;
   std::string value = {};      // "" if there is only one such row
   bool is_recognized = false;  // it is more than a guess from the data
+  bool ignores_case = false;
 };
 
 // Returns the rules that the plan does not rule out.

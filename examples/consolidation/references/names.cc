@@ -109,6 +109,14 @@ bool IsNamedLikeReference(const std::string& name) {
                  "sender recipient whodunnit");
 }
 
+bool IsNamedLikeQuantity(const std::string& name) {
+  return HasWord(name,
+                 "age amount balance cents count counter day days depth duration flag height hours index length level "
+                 "limit max min minutes month n num number numchild percent points position price priority qty "
+                 "quantity rank rating score seconds seq sequence size sort display state status threshold total "
+                 "version views votes weight width year");
+}
+
 bool IsNamedLikeRelative(const std::string& name) {
   const std::vector<std::string> words = WordsOf(StemOf(name));
   if (words.size() == 2 && words.front() == "tn")  // django-treenode

@@ -18,6 +18,8 @@ bool HasWord(const std::string& name, const char* words);
 // Returns a name without an ending such as _id.
 std::string StemOf(const std::string& name);
 bool IsNamedLikeReference(const std::string& name);
+// Small numbers are keys of nearly every table, so the values of such a column are no evidence on their own.
+bool IsNamedLikeQuantity(const std::string& name);
 // Returns whether a name such as parent_id refers to a row of the same kind.
 bool IsNamedLikeRelative(const std::string& name);
 

@@ -28,11 +28,6 @@ namespace {
 
 using Candidates = std::vector<const v1::Table*>;
 
-// Small numbers are keys of nearly every table, so values alone count only without these words.
-constexpr char kQuantityWords[] =
-    "age amount balance cents count counter day days depth duration flag height hours index length level limit max min "
-    "minutes month n num number numchild percent points position price priority qty quantity rank rating score seconds "
-    "seq sequence size sort display state status threshold total version views votes weight width year";
 constexpr char kTypeWords[] = "type kind class model table ct ctype contenttype";
 // The types that are carried as text, and that cannot hold keys.
 constexpr char kKeylessTypeWords[] =
@@ -50,10 +45,10 @@ bool CanHoldKeys(const v1::Column& column) {
           HasWord(type, "text character citext json jsonb hstore ltree uuid smallint integer bigint numeric"));
 }
 
-// Returns whether a column could hold keys in a form that no path reaches, such as XML or a composite type.
+// Returns whether a column could hold keys in a form that no path reaches, such as XML, a range or a composite type.
 bool HasOpaqueType(const v1::Column& column) {
   if (column.type() == v1::FLOAT) return IsNamedLikeReference(column.name());
-  return column.sql_type() == "xml" ||
+  return HasWord(column.sql_type(), "xml int4range int8range numrange") ||
          (column.as_text() && !CanHoldKeys(column) && !HasWord(column.sql_type(), kKeylessTypeWords));
 }
 
@@ -412,7 +407,7 @@ class Examiner {
       if (!is_named && (!seen.empty() && !seen.are_integers())) continue;
       if (!NamedAfter(plan_, table_, name).empty()) {
         alternatives_[name] = type_column;
-      } else if (is_named || !HasWord(name, kQuantityWords) || HasWord(name, "number")) {
+      } else if (is_named || !IsNamedLikeQuantity(name) || HasWord(name, "number")) {
         (is_named ? named : others).push_back(name);
       }
     }
@@ -553,7 +548,7 @@ class Examiner {
       AskNamed(subject, named, seen, is_likely ? Question::kRecognized : Question::kLikely);
     } else if (named.empty() && path.empty() && !has_numbers && FormTree(samples_.at(subject).short_values)) {
       AskAboutPaths(subject, seen);
-    } else if (named.empty() && (has_numbers || !seen.empty()) && (is_named || !HasWord(name, kQuantityWords))) {
+    } else if (named.empty() && (has_numbers || !seen.empty()) && (is_named || !IsNamedLikeQuantity(name))) {
       ExamineValues(subject, seen, is_likely ? Question::kLikely : Question::kValuesOnly);
     } else if (named.empty()) {
       ExamineQuantity(subject, seen);

@@ -15,7 +15,7 @@ namespace tables {
 // What neither `plan` nor `verify` can know.
 inline constexpr char kUnchecked[] =
     "Not checked: keys that neither a name nor their values reveal, keys outside the database, and rules of the "
-    "application other than single rows, roots and flags, and unique names.\n";
+    "application other than single rows, roots and flags, unique identifiers and file names.\n";
 
 // A likely reference, a tree or a type that a plan neither translates nor ignores.
 struct Question {

@@ -130,11 +130,11 @@ class CopiesTest(ApplyCase):
     def test_encoded_values_raise_questions(self):
         self.create(MODELS + """CREATE TABLE django_session (session_key text PRIMARY KEY, session_data text);
                                 CREATE TABLE job (id serial PRIMARY KEY, a bytea, b text, c text, photo bytea,
-                                                  d bytea, e xml, f varchar)""")
+                                                  d bytea, e xml, f varchar, g int4range, during daterange)""")
         self.fill(r"""INSERT INTO job VALUES (1, '\x80044b012e', 'gASVBQAAAAAAAABdlEsBYS4=',
                                               '<?xml version="1.0"?><django-objects/>', '\x89504e47', '\x0801',
-                                              '<a/>', 'eyJ1c2VyX2lkIjogMX0=')""")
-        self.assertCountEqual(self.questions(), ["django_session.session_data=?", *(f"job.{n}=?" for n in "abcdef")])
+                                              '<a/>', 'eyJ1c2VyX2lkIjogMX0=', '[1,3)')""")
+        self.assertCountEqual(self.questions(), ["django_session.session_data=?", *(f"job.{n}=?" for n in "abcdefg")])
 
     def test_keys_in_prose_file_names_and_plain_numbers_raise_questions(self):
         self.create(MODELS + "CREATE TABLE memo (id serial PRIMARY KEY, body text, file text, x int, level int, n int)")

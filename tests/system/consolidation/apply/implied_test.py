@@ -59,6 +59,40 @@ class ImpliedTest(ApplyCase):
         self.apply("UPDATE menu SET is_home = true")
         self.assertEqual(self.broken(), ["menu.is_home site_id"])
 
+    def test_identifiers_in_another_case_or_with_any_name(self):
+        self.create("""CREATE TABLE person (id serial PRIMARY KEY, email text UNIQUE, alias text, folio int,
+                                            motto text, rare text, age int)""", "--references=person.folio=none")
+        people = """INSERT INTO person (email, alias, folio, motto, rare, age)
+                    SELECT {email}, {alias}, 500 + n, 'a b' || n, CASE WHEN n < 3 THEN 'r' || n END, n
+                    FROM generate_series(1, 10) n"""
+        self.merged(people.format(email="' Ann' || n || '@a.example'", alias="'X' || n"))
+        self.apply(people.format(email="'ann' || n || '@a.example'", alias="'x' || n"))
+        self.assertCountEqual(self.broken(), ["person.email", "person.alias", "person.folio"])
+
+    def test_a_declared_scope_allows_other_cases_that_a_source_has(self):
+        self.create("CREATE TABLE tag (id serial PRIMARY KEY, name text, lang text)", "--unique=tag.name=per:lang")
+        self.merged("INSERT INTO tag (name, lang) VALUES ('US', 'en')")
+        self.apply("INSERT INTO tag (name, lang) VALUES ('us', 'en'), ('a', 'en')")
+        self.assertEqual(self.broken(), ["tag.name lang"])
+        self.apply("INSERT INTO tag (name, lang) VALUES ('A', 'en')")
+        self.assertEqual(self.broken(), [])
+
+    def test_a_scope_of_three_columns(self):
+        self.create("""CREATE TABLE price (id serial PRIMARY KEY, kind text, country text, currency text, lang text,
+                                           is_default bool)""")
+        self.fill("""INSERT INTO price (kind, country, currency, lang, is_default) SELECT 'a', c, u, l, true
+                     FROM unnest('{x,y}'::text[]) c, unnest('{x,y}'::text[]) u, unnest('{x,y}'::text[]) l""")
+        self.assertEqual(self.broken(), ["price.is_default country+currency+lang"])
+
+    def test_files_with_any_path_or_extension(self):
+        files = {"a": "/var/media/a.png", "b": "plans/a.dwg", "c": r"C:\scans\a.pdf", "attachment": "README"}
+        others = {"d": "https://cdn.example/a.png", "e": "cms/base.html", "f": "shop.models.Order", "g": "a.example"}
+        cells = files | others
+        self.create(f"CREATE TABLE item (id serial PRIMARY KEY, {' text, '.join(cells)} text)")
+        row = "(DEFAULT, '" + "', '".join(cells.values()) + "')"
+        self.fill(f"INSERT INTO item VALUES {row}, {row}")
+        self.assertCountEqual(self.broken(), [f"item.{column}" for column in files])
+
     def test_an_earlier_plan_fails_only_for_recognised_rules(self):
         self.create("CREATE TABLE tax (id serial PRIMARY KEY, code text, is_default bool)")
         self.service.plan.write_text(json.dumps(json.loads(self.service.plan.read_text()) | {"version": 2}))

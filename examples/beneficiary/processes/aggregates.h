@@ -8,7 +8,9 @@
 namespace beneficiary {
 
 // Every program gets the aggregates and their upcasters from here.
-inline void AddAggregates(daybook::App& app) { app.Add<Beneficiary>().Add<Client>(); }
+inline void AddAggregates(daybook::App& app) {
+  app.Add<Beneficiary>({.snapshots = daybook::runtime::SnapshotPolicy::Recommended()}).Add<Client>();
+}
 
 }  // namespace beneficiary
 

@@ -13,7 +13,7 @@ daybook::App MakeService() {
       .name = "my-service", .about = "Items that are created and closed.", .version = "0.1.0", .edition = 2027};
   info.default_settings["http_threads"] = "0";  // half of the cores
   daybook::App app(info);
-  app.Add<Item>();
+  app.Add<Item>({.snapshots = daybook::runtime::SnapshotPolicy::Recommended()});
   app.Project<Items, Item>();
   app.Command<Item, v1::CreateItem>(Method::kPut, "/items/{id}");
   app.Command<Item, v1::CloseItem>(Method::kPost, "/items/{id}:close");

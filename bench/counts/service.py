@@ -19,7 +19,8 @@ from stack.base import HOST, Problem, free_ports, say, wait_until
 WARM_UP_STEPS = 2
 WORKLOADS: dict[str, type[Workload]] = {kind.__name__.lower(): kind for kind in (
     workloads.Command, workloads.Token, workloads.Batch, workloads.Restart, workloads.Replay,
-    workloads.Account, workloads.Transfer, workloads.Atomic, workloads.Relay, workloads.Page,
+    workloads.Account, workloads.Transfer, workloads.Atomic, workloads.Relay,
+    workloads.Page, workloads.PrintTime, workloads.ReadTime,
     lists.NewRow, lists.Change, lists.Sorted, lists.Range, lists.Common, lists.Rare, lists.Prefix,
     sagas.Sagas, sagas.ManySagas)}
 

@@ -129,6 +129,23 @@ class Replay(Batch):
         return [Wave([request("POST /replay")])]
 
 
+class PrintTime(Workload):
+    """a Timestamp with microseconds, printed as JSON"""
+
+    units_per_step = 10_000
+    stores = False
+
+    def step(self) -> list[Wave]:
+        return [Wave([request("POST /timestamps/print")])]
+
+
+class ReadTime(PrintTime):
+    """the same Timestamp, read from JSON"""
+
+    def step(self) -> list[Wave]:
+        return [Wave([request("POST /timestamps/read")])]
+
+
 class Account(Workload):
     """PUT /accounts of the transfers example, with an idempotency key and a 200-byte event"""
 

@@ -110,6 +110,13 @@ absl::Status AwaitFreshView(const Api& api, std::string_view model, const ViewOp
   return await(places);
 }
 
+struct CopiedItems final : PageItems {
+  void Add(const Message& row) override { rows.emplace_back(row.New())->CopyFrom(row); }
+  void Clear() override { rows.clear(); }
+
+  std::vector<std::unique_ptr<Message>> rows;
+};
+
 }  // namespace
 }  // namespace app::internal
 
@@ -149,9 +156,10 @@ absl::StatusOr<app::ViewPage<std::unique_ptr<EmbeddedApp::Message>>> EmbeddedApp
   DAYBOOK_RETURN_IF_ERROR(app::internal::AwaitFreshView(api(), model, options));
   const std::uint64_t missing = app::internal::MissingChanges(api(), *view.route->part, options.caller);
   const app::internal::PageRequest request = {view.key, query.limit, query.cursor, query.filters};
-  DAYBOOK_ASSIGN_OR_RETURN(auto page, app::internal::ReadPage(api(), *view.route, options.caller, request));
+  app::internal::CopiedItems items;
+  DAYBOOK_ASSIGN_OR_RETURN(auto page, app::internal::ReadPage(api(), *view.route, options.caller, request, items));
   const app::internal::Total total = page.total.value_or(app::internal::Total());
-  return app::ViewPage<std::unique_ptr<Message>>{std::move(page.items), std::move(page.next_cursor), missing,
+  return app::ViewPage<std::unique_ptr<Message>>{std::move(items.rows), std::move(page.next_cursor), missing,
                                                  total.rows, total.is_exact};
 }
 

@@ -42,8 +42,10 @@ absl::StatusOr<std::string_view> TermMerge::Seek(std::string_view from) {
       continue;
     }
     term.position = term.entries->key().substr(term.prefix.size());
-    term.value = term.entries->value();
-    if (terms_.size() > kOpenTermsMax) term.entries.reset();
+    if (terms_.size() > kOpenTermsMax) {
+      term.value = term.entries->value();
+      term.entries.reset();
+    }
     std::push_heap(terms_.begin(), terms_.end(), IsLater);
   }
   return terms_.empty() ? std::string_view() : std::string_view(terms_.front()->position);

@@ -35,14 +35,17 @@ class TermMerge {
   // are valid until the next call, so `from` must not be an earlier result.
   absl::StatusOr<std::string_view> Seek(std::string_view from);
   // Precondition: the last Seek found a position.
-  std::string_view value() const { return terms_.front()->value; }
+  std::string_view value() const {
+    const Term& term = *terms_.front();
+    return term.entries != nullptr ? term.entries->value() : term.value;
+  }
 
  private:
   struct Term {
     std::string prefix;
     std::unique_ptr<store::KeyValueCursor> entries = nullptr;
     std::string position = {};  // "" before the first seek
-    std::string value = {};
+    std::string value = {};     // only while `entries` is closed
   };
 
   static bool IsLater(const std::unique_ptr<Term>& one, const std::unique_ptr<Term>& other) {

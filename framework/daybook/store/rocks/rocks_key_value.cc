@@ -32,12 +32,16 @@ class RocksKeyValueCursor : public KeyValueCursor {
     } else if (rows_->Valid()) {
       rows_->Next();
     }
-    if (rows_->Valid()) return true;
+    if (rows_->Valid()) {
+      key_ = ToView(rows_->key());
+      value_ = ToView(rows_->value());
+      return true;
+    }
     if (!rows_->status().ok()) return FromRocks(rows_->status(), absl::StrCat("table ", table_->name));
     return false;
   }
-  std::string_view key() const override { return ToView(rows_->key()); }
-  std::string_view value() const override { return ToView(rows_->value()); }
+  std::string_view key() const override { return key_; }
+  std::string_view value() const override { return value_; }
 
  private:
   const std::shared_ptr<const KeyValueTable> table_;
@@ -47,6 +51,7 @@ class RocksKeyValueCursor : public KeyValueCursor {
   const rocksdb::Slice bound_;
   std::unique_ptr<rocksdb::Iterator> rows_;
   bool started_ = false;
+  std::string_view key_, value_;  // callers read them several times per row
 };
 
 class FailedCursor : public KeyValueCursor {

@@ -164,17 +164,28 @@ absl::Status SetTotal(const Total& total, Message& page) {
                    " needs an integer total together with a bool total_is_exact. Change the service's .proto file."));
 }
 
+// Fills the field `items` of a response.
+class ResponseItems final : public PageItems {
+ public:
+  explicit ResponseItems(Message& response)
+      : response_(response), field_(response.GetDescriptor()->FindFieldByName("items")) {}
+
+  void Add(const Message& row) override { response_.GetReflection()->AddMessage(&response_, field_)->CopyFrom(row); }
+  void Clear() override { response_.GetReflection()->ClearField(&response_, field_); }
+
+ private:
+  Message& response_;
+  const pb::FieldDescriptor* const field_;
+};
+
 absl::StatusOr<std::string> PageFor(const Api& api, const ViewRoute& route, const Message& response_type,
                                     const Caller& caller, const Message& request) {
   DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
   PageRequest asked = PageRequestOf(route, request);
   asked.wants_total = response_type.GetDescriptor()->FindFieldByName("total") != nullptr;
-  DAYBOOK_ASSIGN_OR_RETURN(const Page page, ReadPage(api, route, caller, asked));
   const std::unique_ptr<Message> response(response_type.New());
-  const pb::FieldDescriptor* const items = response->GetDescriptor()->FindFieldByName("items");
-  for (const std::unique_ptr<Message>& item : page.items) {
-    response->GetReflection()->AddMessage(response.get(), items)->CopyFrom(*item);
-  }
+  ResponseItems items(*response);
+  DAYBOOK_ASSIGN_OR_RETURN(const Page page, ReadPage(api, route, caller, asked, items));
   response->GetReflection()->SetString(response.get(), response->GetDescriptor()->FindFieldByName("next_cursor"),
                                        page.next_cursor);
   if (page.total && asked.wants_total) DAYBOOK_RETURN_IF_ERROR(SetTotal(*page.total, *response));

@@ -187,43 +187,59 @@ absl::StatusOr<PageRequest> ReadPageRequest(RowKey prefix, const http::Request& 
   return page;
 }
 
-void AppendItem(const std::unique_ptr<Message>& row, std::string& json) { AppendJson(*row, json); }
+// Prints a page while it is read.
+class JsonPage final : public PageItems {
+ public:
+  void Add(const Message& row) override { AppendJson(row, NextItem()); }
+  void Clear() override { json_ = kStart; }
 
-void AppendItem(const HistoryItem& item, std::string& json) {
-  absl::StrAppend(&json, R"({"revision":)", item.revision.value(), R"(,"time":")", FormatTimestamp(item.time),
-                  R"(","caller":)");
-  AppendJsonString(item.caller, json);
-  absl::StrAppend(&json, R"(,"type":")", item.event->GetTypeName(), R"(","event":)");
-  AppendJson(*item.event, json);
-  json.push_back('}');
-}
+  void Add(const HistoryItem& item) {
+    absl::StrAppend(&NextItem(), R"({"revision":)", item.revision.value(), R"(,"time":")", FormatTimestamp(item.time),
+                    R"(","caller":)");
+    AppendJsonString(item.caller, json_);
+    absl::StrAppend(&json_, R"(,"type":")", item.event->GetTypeName(), R"(","event":)");
+    AppendJson(*item.event, json_);
+    json_.push_back('}');
+  }
 
-template <class AnyPage>
-http::Response AsPage(const AnyPage& page, const std::optional<Total>& total = std::nullopt) {
-  std::string json = "{\"items\":[";
-  for (const auto& item : page.items) {
-    if (json.back() != '[') json.push_back(',');
-    AppendItem(item, json);
+  http::Response Finish(const std::string& next_cursor, const std::optional<Total>& total) && {
+    json_ += "],\"next_cursor\":";
+    if (next_cursor.empty()) {
+      json_ += "null";
+    } else {
+      AppendJsonString(next_cursor, json_);
+    }
+    if (total)
+      absl::StrAppend(&json_, ",\"total\":", total->rows, ",\"total_is_exact\":", total->is_exact ? "true" : "false");
+    json_.push_back('}');
+    return http::Response(http::StatusCode::kOk, http::kJson, std::move(json_));
   }
-  json += "],\"next_cursor\":";
-  if (page.next_cursor.empty()) {
-    json += "null";
-  } else {
-    AppendJsonString(page.next_cursor, json);
+
+ private:
+  static constexpr char kStart[] = "{\"items\":[";
+
+  std::string& NextItem() {
+    if (json_.back() != '[') json_.push_back(',');
+    return json_;
   }
-  if (total)
-    absl::StrAppend(&json, ",\"total\":", total->rows, ",\"total_is_exact\":", total->is_exact ? "true" : "false");
-  json.push_back('}');
-  return http::Response(http::StatusCode::kOk, http::kJson, std::move(json));
+
+  std::string json_ = kStart;
+};
+
+http::Response AsPage(const HistoryPage& page) {
+  JsonPage json;
+  for (const HistoryItem& item : page.items) json.Add(item);
+  return std::move(json).Finish(page.next_cursor, std::nullopt);
 }
 
 Answer AnswerWithPage(const Api& api, const ViewRoute& route, const Caller& caller, const http::Request& request,
                       ExternalSnapshot external) {
   const absl::StatusOr<PageRequest> asked = ReadPageRequest(route.KeyOf(ValuesOf(request)), request);
   if (!asked.ok()) return ProblemOfStatus(asked.status());
-  const absl::StatusOr<Page> page = ReadPage(api, route, caller, *asked, external);
+  JsonPage json;
+  const absl::StatusOr<Page> page = ReadPage(api, route, caller, *asked, json, external);
   if (!page.ok()) return ProblemOfStatus(page.status());
-  return AsPage(*page, page->total);
+  return std::move(json).Finish(page->next_cursor, page->total);
 }
 
 void HandleHistory(const SharedApi& api, const HistoryRoute& route, const Caller& caller, const http::Request& request,

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/api/grpc_command.h"
+#include "daybook/base/status.h"
 
 namespace daybook::app::internal {
 
@@ -11,7 +12,12 @@ absl::Status UnreadableRow(const std::string& model, const Message& type) {
 
 absl::StatusOr<std::unique_ptr<Message>> ParseRow(const ViewPart& view, std::string_view bytes) {
   std::unique_ptr<Message> row(view.type->New());
-  if (row->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return row;
+  DAYBOOK_RETURN_IF_ERROR(ParseRowInto(view, bytes, *row));
+  return row;
+}
+
+absl::Status ParseRowInto(const ViewPart& view, std::string_view bytes, Message& row) {
+  if (row.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return absl::OkStatus();
   return UnreadableRow(view.model, *view.type);
 }
 

@@ -17,6 +17,8 @@ namespace daybook::app::internal {
 absl::Status UnreadableRow(const std::string& model, const Message& type);
 // Fails with UnreadableRow.
 absl::StatusOr<std::unique_ptr<Message>> ParseRow(const ViewPart& view, std::string_view bytes);
+// Replaces the content of `row`, which has the view's type.
+absl::Status ParseRowInto(const ViewPart& view, std::string_view bytes, Message& row);
 
 // A value with a slash makes keys ambiguous: "acme/uk/7" can be of "acme" or of "acme/uk". The row's fields tell.
 bool IsOfOtherPath(const ViewPart& view, const RowKey& wanted, std::string_view key, const Message& row);

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "daybook/app/internal/access/condition.h"
@@ -43,29 +45,38 @@ bool NamesUnreadableClient(const RowKey& key, const Condition& condition) {
 }
 
 // Limits the hidden rows that one scan skips.
-struct SkipBudget {
-  bool IsSpent() const { return skipped >= skipped_max; }
+class SkipBudget {
+ public:
+  bool IsSpent() const { return skipped_ >= kRowsSkippedMin + extra_.value_or(0); }
 
-  const std::size_t skipped_max = kRowsSkippedMin + Hash64(daybook::internal::RandomBytes(8)) % kRowsSkippedMin;
-  std::size_t skipped = 0;
+  // Random bytes are costly, and few scans come near the limit.
+  void Spend(std::size_t rows) {
+    skipped_ += rows;
+    if (!extra_ && IsSpent()) extra_ = Hash64(daybook::internal::RandomBytes(8)) % kRowsSkippedMin;
+  }
+
+ private:
+  std::size_t skipped_ = 0;
+  std::optional<std::size_t> extra_;
 };
 
 // Lists or counts those candidates that the caller may read and has asked for.
 struct PageFiller {
   using Rows = projection::internal::PositionCursor;
 
-  // Returns the next row that the caller may read; null at the end, or once the budget is spent.
-  absl::StatusOr<std::unique_ptr<Message>> NextReadable(Rows& rows, SkipBudget& budget) const {
+  // Parses the next row that the caller may read. Returns false at the end, or once the budget is spent.
+  absl::StatusOr<bool> NextReadable(Rows& rows, SkipBudget& budget, Message& row) const {
     while (!budget.IsSpent()) {
       DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows.Next());
       if (!more) break;
-      if (withheld.Has(rows.key())) continue;
-      DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Message> row, ParseRow(*route.part, rows.value()));
+      const std::string_view key = rows.key(), value = rows.value();
+      if (withheld.Has(key)) continue;
+      DAYBOOK_RETURN_IF_ERROR(ParseRowInto(*route.part, value, row));
       // The sort index of "acme/uk" is that of "acme", so it has rows outside the prefix.
-      if (condition.Admits(*row) && rows.key().starts_with(request.prefix.text)) return row;
-      budget.skipped += 1 + rows.value().size() / 1024;
+      if (condition.Admits(row) && key.starts_with(request.prefix.text)) return true;
+      budget.Spend(1 + value.size() / 1024);
     }
-    return std::unique_ptr<Message>();
+    return false;
   }
 
   bool IsWanted(std::string_view key, const Message& row) const {
@@ -76,17 +87,21 @@ struct PageFiller {
     SkipBudget budget;
     Page page;
     std::string last;
+    const std::unique_ptr<Message> row(route.part->type->New());
+    items.Clear();
     for (std::size_t read = 0, bytes = 0;;) {
-      DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Message> row, NextReadable(rows, budget));
+      DAYBOOK_ASSIGN_OR_RETURN(const bool found, NextReadable(rows, budget, *row));
       if (budget.IsSpent()) {
         DAYBOOK_ASSIGN_OR_RETURN(page.next_cursor, cursors.SealedAfter(rows.position()));
       }
-      if (row == nullptr) return page;
-      if (page.items.size() == request.limit || read == kRowsReadMax || bytes > kPageBytesMax) break;
+      if (!found) return page;
+      if (page.size == request.limit || read == kRowsReadMax || bytes > kPageBytesMax) break;
       last = rows.position();
       ++read;
       bytes += rows.value().size();
-      if (IsWanted(rows.key(), *row)) page.items.push_back(std::move(row));
+      if (!IsWanted(rows.key(), *row)) continue;
+      items.Add(*row);
+      ++page.size;
     }
     page.next_cursor = cursors.After(last);
     return page;
@@ -95,9 +110,10 @@ struct PageFiller {
   absl::StatusOr<Total> Count(Rows& rows) const {
     SkipBudget budget;
     Total total;
+    const std::unique_ptr<Message> row(route.part->type->New());
     for (std::size_t uncounted = 0, bytes = 0; uncounted <= kUncountedRowsMax && bytes <= kCountedBytesMax;) {
-      DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Message> row, NextReadable(rows, budget));
-      if (row == nullptr) return Total{total.rows, !budget.IsSpent()};
+      DAYBOOK_ASSIGN_OR_RETURN(const bool found, NextReadable(rows, budget, *row));
+      if (!found) return Total{total.rows, !budget.IsSpent()};
       bytes += rows.value().size();
       if (!IsWanted(rows.key(), *row)) {
         ++uncounted;
@@ -116,6 +132,7 @@ struct PageFiller {
   const ListCriteria& criteria;
   const ListCursors& cursors;
   const WithheldRows& withheld;
+  PageItems& items;
 };
 
 // A walk is cheap if many rows match the other filters, and a sort in memory if few do. Both have the same positions,
@@ -125,7 +142,7 @@ absl::StatusOr<Page> ReadSortedPage(const ListScans& scans, const PageFiller& fi
   DAYBOOK_ASSIGN_OR_RETURN(const ListScans::Cursor few, scans.SortInMemory(kRowsSortedFirstMax));
   if (few != nullptr) return filler.From(*few);
   DAYBOOK_ASSIGN_OR_RETURN(Page walked, filler.From(*scans.Walk()));
-  if (walked.items.size() == filler.request.limit || walked.next_cursor.empty()) return walked;
+  if (walked.size == filler.request.limit || walked.next_cursor.empty()) return walked;
   DAYBOOK_ASSIGN_OR_RETURN(const ListScans::Cursor many, scans.SortInMemory(kRowsSortedMax));
   if (many != nullptr) return filler.From(*many);
   return walked;
@@ -136,11 +153,11 @@ absl::StatusOr<Page> AddTotal(Page page, const PageFiller& filler,
                               absl::FunctionRef<absl::StatusOr<std::vector<ListScans::Cursor>>()> ways) {
   const std::optional<std::size_t>& total_max = filler.route.part->total_max;
   if (!total_max || !filler.request.wants_total) return page;
-  if (filler.request.cursor.empty() && page.next_cursor.empty() && page.items.size() <= *total_max) {
-    page.total = {page.items.size(), true};
+  if (filler.request.cursor.empty() && page.next_cursor.empty() && page.size <= *total_max) {
+    page.total = {page.size, true};
     return page;
   }
-  Total& total = page.total.emplace(Total{std::min(page.items.size(), *total_max)});
+  Total& total = page.total.emplace(Total{std::min(page.size, *total_max)});
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ListScans::Cursor> alternatives, ways());
   for (const ListScans::Cursor& rows : alternatives) {
     DAYBOOK_ASSIGN_OR_RETURN(const Total counted, filler.Count(*rows));
@@ -166,7 +183,7 @@ absl::StatusOr<Page> ReadExternalPage(const projection::internal::ExternalRows& 
 }  // namespace
 
 absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller, const PageRequest& request,
-                              ExternalSnapshot external) {
+                              PageItems& items, ExternalSnapshot external) {
   DAYBOOK_ASSIGN_OR_RETURN(const Condition condition, Condition::Bind(route.required, caller));
   const ViewPart& view = *route.part;
   const WithheldRows withheld(api.engine, view);
@@ -176,9 +193,9 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Call
   DAYBOOK_ASSIGN_OR_RETURN(ListCriteria criteria, ListCriteria::Parse(route.fields, request.filters));
   const ListCursors cursors(api.engine, view, request, criteria);
   DAYBOOK_ASSIGN_OR_RETURN(std::string begin, cursors.Begin());
-  const PageFiller filler = {route, condition, request, criteria, cursors, withheld};
+  const PageFiller filler = {route, condition, request, criteria, cursors, withheld, items};
   if (NamesUnreadableClient(request.prefix, condition) || request.prefix.text.starts_with('\0')) {
-    return Page{{}, "", view.total_max ? std::optional(Total{0, true}) : std::nullopt};
+    return Page{0, "", view.total_max ? std::optional(Total{0, true}) : std::nullopt};
   }
   if (external != nullptr) return ReadExternalPage(*external, begin, filler);
   DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, api.engine.models().Model(view.model));

@@ -13,7 +13,7 @@ TARGETS = {("command", "instructions"): 64_000, ("command", "allocations"): 42, 
            ("atomic", "instructions"): 340_000, ("atomic", "allocations"): 450, ("account", "instructions"): 71_000,
            ("page", "instructions"): 1_300_000, ("sorted", "instructions"): 550_000, ("range", "instructions"): 720_000,
            ("common", "instructions"): 850_000, ("rare", "instructions"): 2_400_000, ("newrow", "in models"): 230_000,
-           ("change", "in models"): 190_000}
+           ("change", "in models"): 190_000, ("printtime", "instructions"): 2_000, ("readtime", "instructions"): 4_000}
 CPU_RATIOS = {("batch", "command"): None, ("transfer", "relay"): None, ("atomic", "transfer"): 0.7,
               ("atomic", "relay"): 2.9, ("manysagas", "sagas"): 1.5}
 INSTRUCTION_RATIOS = {("token", "command"): 1.1, ("restart", "batch"): 1.8}

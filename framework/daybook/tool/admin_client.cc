@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/json_doubles.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/http/admin_access.h"
@@ -102,6 +103,7 @@ absl::StatusOr<boost::json::value> AskAdminForJson(const std::string& address, h
   DAYBOOK_ASSIGN_OR_RETURN(const std::string answer, AskAdmin(address, method, target, timeout, std::move(body)));
   boost::system::error_code wrong;
   boost::json::value value = boost::json::parse(answer, wrong);
+  daybook::internal::CorrectDoubles(answer, value);
   if (!wrong && value.is_object()) return value;
   return NotAdmin(address);
 }

@@ -3,8 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
+#include <random>
 #include <string_view>
 
+#include "absl/strings/str_format.h"
 #include "daybook/app/json_text.h"
 
 namespace daybook::app {
@@ -48,6 +50,19 @@ TEST(JsonTextTest, EscapesNeitherHideNorFakeADuplicateField) {
     const std::string start = R"({"a":)" + text;
     EXPECT_TRUE(ParseJson(start + R"(,"b":1})", malformed)) << text;
     EXPECT_FALSE(ParseJson(start + R"(,"a":1})", malformed)) << text;
+  }
+}
+
+TEST(JsonTextTest, ADecimalBecomesTheNearestDouble) {
+  std::vector<Violation> malformed;
+  const auto read = [&](const std::string& text) { return ParseJson(text, malformed).value(); };
+  EXPECT_EQ(CanonicalJson(read(R"({"1\"2":[7,"3\\",-0.9629670050171847,true,{"e":1.1E-30}],"4":1e+23})")),
+            R"({"1\"2":[7,"3\\",-0.9629670050171847,true,{"e":1.1e-30}],"4":1e+23})");
+  EXPECT_EQ(CanonicalJson(read("[2e999,-2e999,0e999,1e-999]")), "[1e999,-1e999,0,0]");
+  std::mt19937_64 random(1);
+  for (int i = 0; i < 1000; ++i) {
+    const double number = std::uniform_real_distribution(-180.0, 180.0)(random);
+    ASSERT_EQ(read(absl::StrFormat("%.17g", number)).as_double(), number);
   }
 }
 

@@ -14,6 +14,7 @@
 #include "daybook/app/message_json.h"
 #include "daybook/app/state_page.h"
 #include "daybook/app/status_json.h"
+#include "daybook/base/internal/json_doubles.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -196,8 +197,11 @@ class ConsoleRoutes {
 }  // namespace
 
 boost::json::value DecodedMessage(std::string_view type, std::string_view bytes) {
+  const std::string text = JsonOfMessage(type, bytes).value_or("null");
   boost::system::error_code error;
-  return boost::json::parse(JsonOfMessage(type, bytes).value_or("null"), error);
+  boost::json::value decoded = boost::json::parse(text, error);
+  daybook::internal::CorrectDoubles(text, decoded);
+  return decoded;
 }
 
 void AddConsoleRoutes(const ServiceParts& parts, Engine& engine, Host& host) {

@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/status_json.h"
+#include "daybook/base/internal/json_doubles.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -45,6 +46,7 @@ absl::StatusOr<boost::json::object> ParseLeaderMessage(const std::string& messag
   boost::system::error_code error;
   boost::json::value parsed = boost::json::parse(message, error, {}, options);
   if (!parsed.is_object()) return absl::DataLossError("the message is malformed");
+  daybook::internal::CorrectDoubles(message, parsed);
   return std::move(parsed.as_object());
 }
 

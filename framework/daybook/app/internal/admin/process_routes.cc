@@ -23,6 +23,7 @@
 #include "daybook/app/internal/admin/leader_calls.h"
 #include "daybook/app/internal/admin/operator_gate.h"
 #include "daybook/app/internal/engine/engine_core.h"
+#include "daybook/app/json_text.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/long_reads.h"
 #include "daybook/app/message_json.h"
@@ -105,8 +106,8 @@ absl::StatusOr<v1::ProcessResolution> ReadVerdict(const http::Query& query) {
 
 // The note and the response are in the body, because the target is logged.
 absl::Status ReadVerdictBody(std::string_view text, const JsonEndpoint* endpoint, v1::ProcessResolution& verdict) {
-  boost::system::error_code error;
-  boost::json::value parsed = boost::json::parse(text, error);
+  std::vector<Violation> malformed;
+  boost::json::value parsed = ParseJson(text, malformed).value_or(nullptr);
   boost::json::object body = parsed.is_object() ? std::move(parsed.as_object()) : boost::json::object();
   const auto text_of = [&](const char* name) {
     return body[name].is_string() ? std::string(body[name].as_string()) : "";

@@ -128,6 +128,15 @@ std::string Named(std::string_view table, std::string_view key) {
   return absl::StrCat(ToAbsl(table), ": key ", absl::CHexEscape(ToAbsl(key)));
 }
 
+// Protobuf writes a map's entries in another order each time.
+std::string DifferenceOf(std::string stored, std::string rebuilt) {
+  std::ranges::sort(stored);
+  std::ranges::sort(rebuilt);
+  if (stored != rebuilt) return " differs from a rebuild";
+  return " differs from a rebuild, but has the same bytes in another order. If the row has a map, serialize it with "
+         "daybook::codec::SerializeDeterministically, and rebuild the read model";
+}
+
 // Whether this is the folded state that an earlier release stored beside a row of projection::States, and agrees with
 // the rebuilt row. It stays until its stream changes.
 bool IsOldStateRow(std::string_view key, std::string_view value, const projection::ReadModel& rebuilt) {
@@ -155,7 +164,9 @@ absl::Status CompareTable(const std::string& name, store::KeyValue& have, store:
       Find(report, Named(name, a->key()) + " is there, but a rebuild does not have it");
     }
     if (order > 0) Find(report, Named(name, b->key()) + " is missing; a rebuild has it");
-    if (order == 0 && a->value() != b->value()) Find(report, Named(name, a->key()) + " differs from a rebuild");
+    if (order == 0 && a->value() != b->value()) {
+      Find(report, Named(name, a->key()) + DifferenceOf(std::string(a->value()), std::string(b->value())));
+    }
     if (order <= 0) {
       DAYBOOK_ASSIGN_OR_RETURN(more_a, a->Next());
     }

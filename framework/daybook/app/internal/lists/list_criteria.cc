@@ -34,7 +34,9 @@ absl::Status AddRangeBound(const std::string& name, const std::string& text, Lis
   const std::size_t dot = name.find('.');
   const FieldDescriptor* const field = criteria.list->type->GetDescriptor()->FindFieldByName(name.substr(0, dot));
   if (field == nullptr) return BadParameter(name, "there is no such parameter here.");
-  if (!TakesRange(*field)) return BadParameter(name, "only numbers, text and times have ranges.");
+  if (!TakesRange(*field)) {
+    return BadParameter(name, "only numbers, text and times have ranges, and nested fields have no filters.");
+  }
   const std::string comparison = name.substr(dot + 1);
   if (std::ranges::count(kRangeOperators, comparison) == 0) {
     return BadParameter(name, "a range ends with .gt, .gte, .lt or .lte.");

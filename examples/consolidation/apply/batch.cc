@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "consolidation/apply/folded_keys.h"
 #include "consolidation/apply/loose.h"
+#include "consolidation/apply/overrides.h"
 #include "consolidation/apply/trees.h"
 #include "consolidation/apply/triggers.h"
 #include "daybook/base/status.h"
@@ -223,6 +224,7 @@ absl::Status Batch::Apply() {
   DAYBOOK_RETURN_IF_ERROR(LoadCycles(*this));
   for (Change& change : changes) {
     if (!change.table->problems.empty()) change.wait = {kRejected, std::nullopt, change.table->problems.front()};
+    WatchOverrides(change);
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::string enable_triggers, DisableTriggers(*this));
   // Deletions come first, because they free unique values.

@@ -13,6 +13,7 @@
 #include "consolidation/apply/apply.h"
 #include "consolidation/apply/batch.h"
 #include "consolidation/apply/destination.h"
+#include "consolidation/apply/overrides.h"
 #include "consolidation/apply/trees.h"
 #include "consolidation/apply/triggers.h"
 #include "consolidation/plan.h"
@@ -134,6 +135,10 @@ absl::Status DecideValues(Batch& batch, const Change& change, const std::string&
   if (cells.empty()) return absl::InvalidArgumentError("--set must be COLUMN=VALUE, or a JSON object");
   const Table& table = *change.table;
   Mapping& mapping = change.mapping();
+  Values written;
+  if (mapping.state == Mapping::kWritten && change.present.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(written, ReadRow(batch.database, table, mapping.target));
+  }
   for (const auto& [name, value] : cells) {
     const auto index = table.Find(name);
     if (!index)
@@ -148,6 +153,7 @@ absl::Status DecideValues(Batch& batch, const Change& change, const std::string&
       return absl::FailedPreconditionError(
           "--set cannot change a key that is written or comes from a sequence. Set another column");
     }
+    WatchNewOverride(change, *index, written);
     DAYBOOK_ASSIGN_OR_RETURN(mapping.overrides[name], Normalize(batch.database, table.columns[*index], value));
   }
   if (!mapping.exists()) mapping.state = Mapping::kReserved;
@@ -190,13 +196,19 @@ absl::Status WriteOverrides(Batch& batch, const Change& change, const Cells& ear
   return enable_triggers.empty() ? absl::OkStatus() : batch.database.Execute(enable_triggers);
 }
 
+// Says what to do about a row that is not waiting.
+std::string AdviceFor(const Change& change, bool can_set) {
+  if (!change.mapping().exists()) return "It has not arrived, or its key is wrong. Run daybook-tables collisions";
+  if (can_set) return "To change the written row for good, add --force";
+  return absl::StrCat("It is already ", Describe(change.address()),
+                      ", and only a merge into a new destination can join or separate rows");
+}
+
 absl::Status DecideWritten(Batch& batch, const Change& change, std::ostream& out) {
   DAYBOOK_RETURN_IF_ERROR(batch.keys.Load(batch.database));
   const bool can_set = change.mapping().state == Mapping::kWritten && !daybook::FlagValue(FLAGS_set).empty();
-  if (!can_set || !daybook::FlagValue(FLAGS_force)) {
-    return absl::NotFoundError(absl::StrCat(Describe(change.name()), " is not waiting. Run daybook-tables collisions",
-                                            can_set ? ". To change the written row for good, add --force" : ""));
-  }
+  if (!can_set || !daybook::FlagValue(FLAGS_force))
+    return absl::NotFoundError(absl::StrCat(Describe(change.name()), " is not waiting. ", AdviceFor(change, can_set)));
   const Cells earlier = change.mapping().overrides;
   DAYBOOK_RETURN_IF_ERROR(DecideValues(batch, change, daybook::FlagValue(FLAGS_set)));
   DAYBOOK_RETURN_IF_ERROR(WriteOverrides(batch, change, earlier));

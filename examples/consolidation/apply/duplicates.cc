@@ -30,13 +30,12 @@ constexpr char kGroupsSql[] = R"(
 WITH mapped AS MATERIALIZED (
   SELECT source, source_key, destination_key FROM daybook_tables.key_map WHERE table_name = $$1 AND NOT same_as
 ), chosen AS (
-  SELECT $1, coalesce(m.source, '') AS origin,
-    concat(m.source || ' ' || translate(m.source_key::text, '[]",', '') || ', which is ', 'row ', $5) AS label
+  SELECT $1, coalesce(m.source, '') AS origin, $5 AS label
   FROM $0 t LEFT JOIN mapped m ON $4 WHERE $2
 ), groups AS (
   SELECT min(label) AS one, max(label) AS other, count(*) FILTER (WHERE origin <> ALL ($$2)) >
     count(DISTINCT origin) FILTER (WHERE origin <> ALL ($$2)) AS refutes
-  FROM chosen GROUP BY $3 HAVING count($6) > 1)
+  FROM chosen GROUP BY $3 HAVING count(*) > 1)
 SELECT count(*) OVER (), bool_or(refutes) OVER (), one, other FROM groups ORDER BY one LIMIT 1)";
 
 constexpr char kSetAdvice[] = "in its source, or with resolve --set --force";
@@ -64,11 +63,9 @@ Wording WordingOf(const Table& table, const ImpliedRule& rule) {
       return {"a single row with this flag", absl::StrCat("Clear one flag ", kSetAdvice)};
     case ImpliedRule::kOnlyRow:
       return {"a single row", "Skip the table, or merge into a new destination with --keys=TABLE=keep for it"};
-    case ImpliedRule::kFile:
-      return {"files of its own", absl::StrCat("Copy one file to a new name, and set that name ", kSetAdvice)};
     default:
       return {rule.ignores_case ? "unique values, ignoring case and outer spaces" : "unique values",
-              absl::StrCat("Change one value ", kSetAdvice)};
+              absl::StrCat("Change one value ", kSetAdvice, ", or merge equal rows into a new destination")};
   }
 }
 
@@ -131,8 +128,8 @@ class Judge {
     return false;
   }
 
-  // Rows of one source may share a file, and a declared rule needs no evidence. It declares nothing about case.
-  bool NeedsEvidence() const { return (!is_declared_ || rule_.ignores_case) && rule_.kind != ImpliedRule::kFile; }
+  // A declared rule needs no evidence, but it declares nothing about case.
+  bool NeedsEvidence() const { return !is_declared_ || rule_.ignores_case; }
 
   absl::StatusOr<bool> IsRefuted(const Grouping& by, const char* rows) const {
     if (!NeedsEvidence()) return false;
@@ -144,20 +141,11 @@ class Judge {
   }
 
   absl::StatusOr<postgres::Result> ReadGroups(const Grouping& by) const {
-    std::vector<std::string> matches;
-    matches.reserve(table_.key.size());
-    for (const std::size_t index : table_.key) {
-      const Column& column = table_.columns[index];
-      matches.push_back(
-          absl::StrCat("t.", column.sql, " = (m.destination_key ->> ", matches.size(), ")::", column.type));
-    }
     postgres::Array verified;
     for (const auto& [name, source] : sources_) verified.Add(name);
-    return destination_.Query(
-        absl::Substitute(kGroupsSql, table_.sql, by.values, rule_.condition, by.names, absl::StrJoin(matches, " AND "),
-                         "concat_ws(' ', " + table_.List(table_.key, "t.") + ")",
-                         rule_.kind == ImpliedRule::kFile ? "DISTINCT origin" : "*"),
-        {table_.name, verified.text()});
+    return destination_.Query(absl::Substitute(kGroupsSql, table_.sql, by.values, rule_.condition, by.names,
+                                               IsMappedRowSql(table_), RowLabelSql(table_)),
+                              {table_.name, verified.text()});
   }
 
   absl::StatusOr<Verdict> Try(const Columns& scope) {
@@ -238,6 +226,22 @@ class Judge {
 };
 
 }  // namespace
+
+std::string IsMappedRowSql(const Table& table) {
+  std::vector<std::string> matches;
+  matches.reserve(table.key.size());
+  for (const std::size_t index : table.key) {
+    const Column& column = table.columns[index];
+    matches.push_back(absl::StrCat("t.", column.sql, " = (m.destination_key ->> ", matches.size(), ")::", column.type));
+  }
+  return absl::StrJoin(matches, " AND ");
+}
+
+std::string RowLabelSql(const Table& table) {
+  return absl::StrCat(
+      R"(concat(m.source || ' ' || translate(m.source_key::text, '[]",', '') || ', which is ', 'row ', )",
+      "concat_ws(' ', ", table.List(table.key, "t."), "))");
+}
 
 absl::StatusOr<std::vector<Duplicate>> FindDuplicates(Connection& destination,
                                                       std::map<std::string, Connection>& sources, const Table& table) {

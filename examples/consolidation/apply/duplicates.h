@@ -17,6 +17,10 @@ struct Duplicate {
   bool is_recognized = false;
 };
 
+// These return SQL for the destination's row t and its entry m of the key map: the join's condition, and the row's name.
+std::string IsMappedRowSql(const Table& table);
+std::string RowLabelSql(const Table& table);
+
 // Returns at most one for each column. The database aggregates the rows, so memory does not grow with them.
 absl::StatusOr<std::vector<Duplicate>> FindDuplicates(Connection& destination,
                                                       std::map<std::string, Connection>& sources, const Table& table);

@@ -17,12 +17,8 @@ constexpr char kFlagWords[] = "default primary home homepage main current master
 constexpr char kNameWords[] =
     "barcode code codename domain email guid handle host hostname identifier isbn key label login name no nr number "
     "path permalink ref reference sku slug token uid upc uri url username uuid";
-constexpr char kScopeWords[] = "country currency kind lang language locale namespace scope site tenant type";
-constexpr char kFileWords[] = "attachment avatar document file filename image logo photo picture thumbnail upload";
-// Other dotted names are more often domains, addresses or classes.
-constexpr char kUploadExtensions[] =
-    "avif|bmp|csv|docx?|eml|epub|gif|gz|heic|ico|jpe?g|json|mov|mp[34]|od[pst]|ogg|pdf|png|pptx?|rtf|svg|tar|tiff?|txt|"
-    "wav|web[mp]|xlsx?|xml|zip";
+constexpr char kScopeWords[] =
+    "app category country currency group kind lang language locale module namespace scope section site tenant type";
 
 bool IsPlainText(const v1::Column& column) { return !column.as_text() && HasWord(column.sql_type(), "text character"); }
 
@@ -54,19 +50,6 @@ std::optional<ImpliedRule> RootRule(const Table& table) {
   if (table.tree_column) return ImpliedRule{ImpliedRule::kRoot, *table.tree_column, condition, "", true};
   if (parent == nullptr) return std::nullopt;
   return ImpliedRule{ImpliedRule::kRoot, parent->columns.front(), condition};
-}
-
-// Selects the names with the extension of a typical upload, and the paths with any extension but a template's. In a
-// column that is named like a file, it selects every name. A URL means the same file in all sources.
-ImpliedRule FileRule(const Table& table, std::size_t index) {
-  const std::string value = ValueSql(table.columns[index]);
-  const std::vector<std::string> words = WordsOf(table.columns[index].source.name());
-  const bool is_named = !words.empty() && HasWord(words.back(), kFileWords);
-  const std::string ending = absl::StrCat(R"((\.()", kUploadExtensions, R"()|[/\\][^/\\ ]+\.(?!html?$)[a-z]\w{0,7})$)");
-  return {ImpliedRule::kFile, index,
-          absl::StrCat("octet_length(", value, ") BETWEEN 1 AND 1024 AND ", value, R"( ~* '^([a-z]:)?[^:\n]+$')",
-                       is_named ? "" : absl::StrCat(" AND ", value, " ~* '", ending, "'")),
-          value};
 }
 
 // An identifier can have any name. Its values are then single words, or integers that count nothing.
@@ -125,7 +108,6 @@ std::vector<ImpliedRule> ImpliedRulesOf(const Table& table) {
     const v1::Uniqueness* const decision = DecisionOn(table, index);
     if (decision != nullptr && decision->per().empty()) continue;
     const bool is_text = IsPlainText(table.columns[index].source);
-    if (decision == nullptr && is_text) rules.push_back(FileRule(table, index));
     const auto rule = root && root->column == index ? root : ColumnRule(table, index);
     if (!rule) continue;
     rules.push_back(*rule);
@@ -136,8 +118,7 @@ std::vector<ImpliedRule> ImpliedRulesOf(const Table& table) {
 }
 
 Columns ScopesOf(const Table& table, const ImpliedRule& rule) {
-  if (rule.kind == ImpliedRule::kOnlyRow || rule.kind == ImpliedRule::kReference || rule.kind == ImpliedRule::kFile)
-    return {};
+  if (rule.kind == ImpliedRule::kOnlyRow || rule.kind == ImpliedRule::kReference) return {};
   Columns scopes = table.all;
   std::erase_if(scopes, [&](std::size_t index) {
     const v1::Column& column = table.columns[index].source;

@@ -14,7 +14,7 @@ namespace tables::apply {
 // Among the rows with `condition` and the same scope, no two have the same `value`. The SQL calls the table t.
 struct ImpliedRule {
   // kName is a column that is named like an identifier. For kValue, only the values suggest one.
-  enum Kind : std::uint8_t { kRoot, kFlag, kOnlyRow, kReference, kName, kValue, kFile };
+  enum Kind : std::uint8_t { kRoot, kFlag, kOnlyRow, kReference, kName, kValue };
 
   Kind kind = kName;
   std::size_t column = 0;  // names the rule in --unique

@@ -37,6 +37,7 @@ struct Mapping {
   Values target = {};
   Value owner = {};  // for an alternate key, the name of its row; with kSameAs, the address
   Cells overrides = {};
+  std::map<std::string, std::string> source_hashes = {};  // by overridden column; see overrides.h
 
   bool is_stored = false;
   bool is_dirty = false;

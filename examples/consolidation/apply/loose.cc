@@ -58,7 +58,8 @@ std::string RewriteLooseKeys(const Change& change, Values& row, KeyVisitor visit
       is_valid &= next || absl::c_none_of(scalar, absl::ascii_isdigit);
       return next.value_or(scalar);
     };
-    Value next = RewriteScalars(column.source, *column.Canonical(change.cells[entry.first]), rewrite);
+    Value next = RewriteScalars(column.source, *column.Canonical(change.cells[entry.first]),
+                                *change.table->roots_of_names, rewrite);
     if (!next || !is_valid) return column.source.name();
     row[entry.first] = std::move(next);
   }
@@ -150,7 +151,7 @@ void LinkFields(Batch& batch, Change& change, const v1::LooseReference& referenc
     return scalar;
   };
   const Column& column = table.columns[index];
-  RewriteScalars(column.source, *column.Canonical(change.cells[index]), link);
+  RewriteScalars(column.source, *column.Canonical(change.cells[index]), *table.roots_of_names, link);
 }
 
 KeyMap::Entry& RequestAbsent(Batch& batch, const std::string& source, const Table& table, const Value& key) {

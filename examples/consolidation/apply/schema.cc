@@ -12,6 +12,7 @@
 #include "consolidation/apply/destination.h"
 #include "consolidation/apply/triggers.h"
 #include "consolidation/plan.h"
+#include "consolidation/references/names.h"
 #include "daybook/base/status.h"
 
 namespace tables::apply {
@@ -375,12 +376,14 @@ Values Table::RowWithKey(const Values& values) const {
 absl::StatusOr<Schema> ReadSchema(Connection& database, const v1::Plan& plan) {
   Schema schema;
   const auto shared_plan = std::make_shared<const v1::Plan>(plan);
+  const auto roots_of_names = std::make_shared<const std::set<std::string>>(RootsOfNames(plan));
   for (const v1::Table& planned : plan.tables()) {
     DAYBOOK_RETURN_IF_ERROR(ReadTable(database, planned, schema[planned.name()]));
   }
   for (const v1::Table& planned : plan.tables()) {
     Table& table = schema.at(planned.name());
     table.plan = shared_plan;
+    table.roots_of_names = roots_of_names;
     DAYBOOK_RETURN_IF_ERROR(AddLooseReferences(database, schema, table));
     for (const v1::Reference& reference : planned.references()) {
       const Table& parent = schema.at(reference.table());

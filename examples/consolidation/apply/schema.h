@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -71,7 +72,8 @@ struct Table {
   std::optional<std::size_t> tree_column;
   v1::Table planned;
   std::shared_ptr<const v1::Plan> plan;
-  std::vector<std::string> problems;  // why no row can be written
+  std::shared_ptr<const std::set<std::string>> roots_of_names;  // of the plan
+  std::vector<std::string> problems;                            // why no row can be written
 
   // Names the tree numbers in the bookkeeping. Another rule has other numbers.
   std::string tree_name() const;

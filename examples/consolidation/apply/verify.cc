@@ -15,6 +15,8 @@
 #include "consolidation/apply/equal_rows.h"
 #include "consolidation/apply/loose.h"
 #include "consolidation/apply/nested_sets.h"
+#include "consolidation/apply/overrides.h"
+#include "consolidation/apply/shared_files.h"
 #include "consolidation/apply/trees.h"
 #include "consolidation/coverage.h"
 #include "consolidation/plan.h"
@@ -91,6 +93,9 @@ class Verifier {
       if (!sources.contains(name)) out_ << "The source " << name << " is not in --from, and is not verified.\n";
     }
     DAYBOOK_RETURN_IF_ERROR(CheckCatalogs(sources));
+    DAYBOOK_ASSIGN_OR_RETURN(permissions_, SharedPermissions::Read(destination_.database, destination_.schema));
+    DAYBOOK_ASSIGN_OR_RETURN(const auto files, FindSharedFiles(destination_.database, destination_.schema));
+    for (const Duplicate& duplicate : files) ReportDuplicate(duplicate);
     for (const auto& [name, table] : destination_.schema) {
       owned_ = 0;
       DAYBOOK_ASSIGN_OR_RETURN(rebuilt_, CheckRebuiltSet(destination_.database, table));
@@ -130,6 +135,8 @@ class Verifier {
           "the positions in a tree contradict its parents. Stop the service at the end of the merge, let the "
           "application rebuild the table's trees in the destination, and run verify again");
     }
+    if (differences_ == 0 && counts_["overridden"] > 0)
+      return absl::DataLossError("some decisions contradict the sources. Follow the advice in each overridden line");
     if (differences_ == 0 && !waivers_.empty()) {
       return absl::DataLossError(absl::StrCat(
           "the destination repeats what each source has once, which can break the application. Correct the rows of "
@@ -157,12 +164,29 @@ class Verifier {
       out_ << "broken: " << table.name << ": trees that the application must rebuild: " << broken << "\n";
     }
     DAYBOOK_ASSIGN_OR_RETURN(const auto duplicates, FindDuplicates(destination_.database, sources, table));
-    for (const Duplicate& duplicate : duplicates) {
-      const bool fails = duplicate.is_recognized || destination_.plan.version() >= kPlanVersionWithQuestions;
-      out_ << (fails ? "duplicated: " : "not verified: ") << duplicate.text << "\n";
-      if (fails) waivers_.push_back(duplicate.subject + "=none");
-    }
+    for (const Duplicate& duplicate : duplicates) ReportDuplicate(duplicate);
     return absl::OkStatus();
+  }
+
+  void ReportDuplicate(const Duplicate& duplicate) {
+    if (!duplicated_.insert(duplicate.subject).second) return;
+    const bool fails = duplicate.is_recognized || destination_.plan.version() >= kPlanVersionWithQuestions;
+    out_ << (fails ? "duplicated: " : "not verified: ") << duplicate.text << "\n";
+    if (fails) waivers_.push_back(duplicate.subject + "=none");
+  }
+
+  void CheckOverrides(const Change& change) {
+    std::string problem = permissions_.ProblemOf(change);
+    if (const Columns outdated = OutdatedOverrides(change); problem.empty() && !outdated.empty()) {
+      problem = absl::StrCat("its source has changed ", change.table->List(outdated),
+                             " since the decision. Set the new value, or confirm the decided one, with resolve --set "
+                             "--force");
+    }
+    if (problem.empty()) return;
+    const char* const kind = destination_.plan.version() >= kPlanVersionWithQuestions ? "overridden" : "not verified";
+    ++counts_[kind];
+    out_ << kind << ": " << Describe(change.name()) << ", which is " << Describe(change.address()) << ": " << problem
+         << "\n";
   }
 
   absl::Status CheckCatalogs(std::map<std::string, Connection>& sources) {
@@ -243,6 +267,7 @@ class Verifier {
       if (is_own) ++mapped_;
       if (actual[i].empty()) continue;
       if (is_own) ++owned_;
+      CheckOverrides(change);
       if (const std::string problem = TranslationProblem(change); !problem.empty()) {
         Report("altered", change.name(), absl::StrCat(", which is ", Describe(change.address()), ": ", problem));
         continue;
@@ -303,7 +328,9 @@ class Verifier {
   std::ostream& out_;
   std::map<std::string, std::int64_t> counts_;
   std::vector<std::string> waivers_;  // the entries of --unique that would accept the duplicates
-  RebuiltSet rebuilt_;                // of the current table
+  std::set<std::string> duplicated_;
+  SharedPermissions permissions_;
+  RebuiltSet rebuilt_;  // of the current table
   std::int64_t differences_ = 0;
   std::size_t compared_ = 0;
   std::int64_t mapped_ = 0;  // the rows of the current source and table that the key map marks as written

@@ -170,6 +170,12 @@ bool HoldsContentTypes(const v1::Table& table) {
          absl::c_none_of(table.columns(), names_object);
 }
 
+bool HoldsPermissions(const v1::Plan& plan, const v1::Table& table) {
+  const v1::Reference* const type = ForeignKeyOf(table, "content_type_id");
+  return type != nullptr && FindColumn(table, "codename") != nullptr &&
+         HoldsContentTypes(*FindTable(plan, type->table()));
+}
+
 const v1::Table* ContentTypesOf(const v1::Plan& plan, const v1::Table& table, const std::string& column) {
   const v1::Table* types = nullptr;
   if (const v1::Reference* reference = ForeignKeyOf(table, column)) {

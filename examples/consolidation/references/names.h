@@ -33,6 +33,8 @@ std::set<std::string> RootsOfNames(const v1::Plan& plan);
 
 // Returns whether a table holds Django's content types.
 bool HoldsContentTypes(const v1::Table& table);
+// Returns whether a table holds Django's permissions.
+bool HoldsPermissions(const v1::Plan& plan, const v1::Table& table);
 // Returns the table of content types that a column refers to, with or without a foreign key, or nullptr.
 const v1::Table* ContentTypesOf(const v1::Plan& plan, const v1::Table& table, const std::string& column);
 // Returns the columns whose values, joined with dots, name a row of a table of types.

@@ -126,6 +126,7 @@ class Examiner {
       for (const auto& [path, seen] : sample.paths) {
         if (!settled_.contains(column + path)) ExamineScalars(*FindColumn(table_, column), path, seen);
       }
+      ExamineMixed(column, sample.paths.at(""));
     }
   }
 
@@ -418,6 +419,21 @@ class Examiner {
       Ask({"references", name, "", "choose @" + type_column + " if that column names its table", Question::kLikely});
   }
 
+  // A log of changes has keys only in some rows, and another column says in which: ('Queue', '1') but ('Status', 'Open').
+  void ExamineMixed(const std::string& column, const Scalars& seen) {
+    if (settled_.contains(column) || seen.singles == 0 || seen.others == 0) return;
+    for (const v1::Column& labels : table_.columns()) {
+      if (labels.name() == column || labels.type() != v1::TEXT || labels.as_text()) continue;
+      for (const std::string& label : sampler_.LabelsOfIntegers(table_, labels.name(), column)) {
+        if (!IsNamedLikeReference(label) && absl::c_none_of(NamedAfter(plan_, table_, label), CanGetNewKeys)) continue;
+        return Ask({"references", column, "",
+                    absl::StrCat("it has numbers where ", labels.name(), " is ", label, ". Choose @", labels.name(),
+                                 " if that column names their table"),
+                    Question::kLikely});
+      }
+    }
+  }
+
   void AskPair(const std::string& column, const std::string& type_column, Question::Evidence evidence) {
     if (settled_.contains(column)) return;
     const Scalars& seen = samples_.at(column).paths.at("");
@@ -519,6 +535,7 @@ class Examiner {
     const std::string subject = column.name() + path;
     const std::string name = NameInPath(column.name(), path);
     const std::string last = path.empty() ? name : path.substr(path.rfind('/') + 1);
+    if (last == "text:#") return ExamineValues(subject, seen, Question::kValuesOnly);
     if (last.starts_with("url:") || !MentionedWord(path).empty()) return ExamineMention(subject, last, seen);
     if (last.starts_with("part:")) return ExaminePart(subject, seen);
     const bool has_numbers = HasWord(column.sql_type(), "smallint integer bigint numeric");
@@ -593,13 +610,6 @@ class Examiner {
   std::map<std::string, std::string> alternatives_;  // the type columns that other columns could belong to
 };
 
-// Every installation of a Django project creates the same content types and permissions, under keys of its own.
-bool IsCreatedByDjango(const v1::Plan& plan, const v1::Table& table) {
-  const v1::Reference* const type = ForeignKeyOf(table, "content_type_id");
-  return HoldsContentTypes(table) || (type != nullptr && FindColumn(table, "codename") != nullptr &&
-                                      HoldsContentTypes(*FindTable(plan, type->table())));
-}
-
 }  // namespace
 
 std::string Question::Text() const {
@@ -630,7 +640,8 @@ absl::StatusOr<std::string> AskQuestions(postgres::Connection& source, const Sel
   auto after = before;
   std::string text;
   for (const v1::Table& table : plan.tables()) {
-    if (table.merge_equal() || !IsCreatedByDjango(plan, table)) continue;
+    // Every installation of a Django project creates the same content types and permissions, under keys of its own.
+    if (table.merge_equal() || (!HoldsContentTypes(table) && !HoldsPermissions(plan, table))) continue;
     absl::StrAppend(&text, "Django creates the rows of ", table.name(),
                     " in every database, so it needs --merge_equal.\n");
     after["merge_equal"].push_back(table.name());

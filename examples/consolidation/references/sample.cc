@@ -112,7 +112,7 @@ void Sampler::ScanValues(const v1::Table& table, const std::string& expression,
 
 bool Sampler::CanHoldKeys(const std::string& path) const {
   const std::string word = MentionedWord(path);
-  return word.empty() || roots_of_names_.contains(RootOf(word));
+  return word.empty() || word == "#" || roots_of_names_.contains(RootOf(word));
 }
 
 bool Sampler::AddValue(const v1::Column& column, const std::string& value, ColumnSample& sample) const {
@@ -126,7 +126,7 @@ bool Sampler::AddValue(const v1::Column& column, const std::string& value, Colum
     }
     return scalar;
   };
-  return RewriteScalars(column, value, count).has_value();
+  return RewriteScalars(column, value, roots_of_names_, count).has_value();
 }
 
 std::set<std::string> Sampler::Query(const std::string& sql, const std::vector<postgres::Value>& parameters) {
@@ -193,12 +193,14 @@ std::map<std::string, std::set<std::string>> Sampler::TypesByPath(const v1::Tabl
   std::map<std::string, std::set<std::string>> types;
   const auto add = [&](const std::string& value) {
     const std::size_t end = value.find('\n');
-    RewriteScalars(column, value.substr(end + 1), [&](const std::string& path, const std::string& scalar) {
-      Scalars seen;
-      if (CanHoldKeys(path)) CountScalar(scalar, seen);
-      if (!seen.integers.empty() && types.size() < kSampledPathsMax) types[path].insert(value.substr(0, end));
-      return scalar;
-    });
+    RewriteScalars(column, value.substr(end + 1), roots_of_names_,
+                   [&](const std::string& path, const std::string& scalar) {
+                     Scalars seen;
+                     if (CanHoldKeys(path)) CountScalar(scalar, seen);
+                     if (!seen.integers.empty() && types.size() < kSampledPathsMax)
+                       types[path].insert(value.substr(0, end));
+                     return scalar;
+                   });
   };
   if (extent_ == Extent::kAllRows) {
     ScanValues(table, typed, add);
@@ -207,6 +209,16 @@ std::map<std::string, std::set<std::string>> Sampler::TypesByPath(const v1::Tabl
   const std::string rows = SampledRows(table, Quote(type_column) + ", " + Quote(column.name()));
   for (const std::string& value : Query(absl::Substitute(kSampledValuesSql, typed, rows), {SqlName(table)})) add(value);
   return types;
+}
+
+std::set<std::string> Sampler::LabelsOfIntegers(const v1::Table& table, const std::string& labels,
+                                                const std::string& column) {
+  constexpr char kSql[] = R"sql(
+    SELECT label FROM (SELECT $1::text COLLATE "C" AS label FROM $0 sampled WHERE $2::text COLLATE "C" ~ '^\d+$$') found
+    WHERE label ~ '^[A-Za-z][\w .]{1,60}$$' GROUP BY label ORDER BY count(*) DESC, label LIMIT 200)sql";
+  if (!readable_.contains(table.name())) return {};
+  const std::string rows = Rows(table, Quote(labels) + ", " + Quote(column));
+  return Query(absl::Substitute(kSql, rows, Quote(labels), Quote(column)), {SqlName(table)});
 }
 
 bool Sampler::IsEncoded(const v1::Table& table, const v1::Column& column) {

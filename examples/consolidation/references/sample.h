@@ -49,6 +49,8 @@ class Sampler {
   // Returns the types of the rows that have integers at each path of `column`.
   std::map<std::string, std::set<std::string>> TypesByPath(const v1::Table& table, const std::string& type_column,
                                                            const v1::Column& column);
+  // Returns the most frequent short values of `labels` among the rows whose `column` is an integer.
+  std::set<std::string> LabelsOfIntegers(const v1::Table& table, const std::string& labels, const std::string& column);
   // Returns whether a column holds documents in a format that paths cannot reach into, such as Python's pickle,
   // or binary values other than common media.
   bool IsEncoded(const v1::Table& table, const v1::Column& column);

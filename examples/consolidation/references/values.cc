@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "consolidation/references/names.h"
 
 namespace tables {
 namespace {
@@ -196,8 +197,14 @@ bool HasExtension(const std::string& text, std::size_t at) {
   return dot != kNowhere && dot + 1 < rest.size() && rest.size() - dot <= 5 && absl::ascii_isalpha(rest[dot + 1]);
 }
 
+// Returns whether a number is like the one in "see #7", unlike those in &#38;, href="#7" and #007.
+bool FollowsHashMark(const std::string& text, const Token& number) {
+  if (number.begin == 0 || text[number.begin - 1] != '#' || number.text.starts_with('0')) return false;
+  return number.begin == 1 || std::string_view(" \t\r\n([>,").find(text[number.begin - 2]) != kNowhere;
+}
+
 // Returns the step to a number in prose or in a file's name, as in "Order #7", "order no. 7" and invoice_7.pdf.
-std::string ProseStep(const std::string& text, const Token& number) {
+std::string ProseStep(const std::string& text, const Token& number, const std::set<std::string>& roots) {
   const std::size_t end = number.begin + number.text.size();
   if (absl::ascii_isalpha(text[end]) || (end == text.size() && KeyAfterType(text) > 0)) return "";
   Token word = LettersBefore(text, number.begin);
@@ -205,7 +212,9 @@ std::string ProseStep(const std::string& text, const Token& number) {
   for (const char* filler : {"id", "pk", "no", "nr", "number", "object"}) {
     if (word.text == filler) word = LettersBefore(text, word.begin);
   }
-  if (word.text.size() < 2) return "";
+  const bool has_word = word.text.size() >= 2;
+  if (FollowsHashMark(text, number) && !(has_word && roots.contains(RootOf(word.text)))) return "/text:#";
+  if (!has_word) return "";
   if (HasExtension(text, end)) return "/file:" + word.text;
   return is_attached ? "" : "/text:" + word.text;
 }
@@ -218,7 +227,7 @@ bool IsJoinedNumbers(const std::string& text) {
 
 class Rewriter {
  public:
-  explicit Rewriter(ScalarVisitor visit) : visit_(visit) {}
+  Rewriter(const std::set<std::string>& roots, ScalarVisitor visit) : roots_(roots), visit_(visit) {}
 
   std::string Text(const std::string& path, const std::string& text) {
     const std::size_t first = text.find_first_not_of(kJsonSpace);
@@ -362,19 +371,21 @@ class Rewriter {
       const Token number{at, text.substr(at, text.find_first_not_of(kDigits, at) - at)};
       at += number.text.size();
       std::string step = MentionStep(text, number);
-      if (step.empty()) step = ProseStep(text, number);
+      if (step.empty()) step = ProseStep(text, number, roots_);
       if (!step.empty()) editor.Replace(number, visit_(path + step, number.text));
     }
     return editor.Finish();
   }
 
+  const std::set<std::string>& roots_;
   ScalarVisitor visit_;
 };
 
 }  // namespace
 
-std::optional<std::string> RewriteScalars(const v1::Column& column, const std::string& cell, ScalarVisitor visit) {
-  Rewriter rewriter(visit);
+std::optional<std::string> RewriteScalars(const v1::Column& column, const std::string& cell,
+                                          const std::set<std::string>& roots, ScalarVisitor visit) {
+  Rewriter rewriter(roots, visit);
   const std::string& type = column.sql_type();
   if (type.ends_with("[]") || type.ends_with("hstore")) return rewriter.Collection(cell);
   if (type != "json" && type != "jsonb") return rewriter.Text("", cell);

@@ -2,6 +2,7 @@
 #define DAYBOOK_CONSOLIDATION_REFERENCES_VALUES_H_
 
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -13,8 +14,9 @@ namespace tables {
 using ScalarVisitor = absl::FunctionRef<std::string(const std::string& path, const std::string& scalar)>;
 
 // Replaces the scalars in a cell, also within arrays, JSON, YAML and rich text, and preserves everything else. Returns
-// nullopt if a JSON column is nested too deeply.
-std::optional<std::string> RewriteScalars(const v1::Column& column, const std::string& cell, ScalarVisitor visit);
+// nullopt if a JSON column is nested too deeply. `roots` are the plan's RootsOfNames.
+std::optional<std::string> RewriteScalars(const v1::Column& column, const std::string& cell,
+                                          const std::set<std::string>& roots, ScalarVisitor visit);
 
 // Returns "order" if a path ends in /text:order or /file:order, and otherwise "".
 std::string MentionedWord(const std::string& path);

@@ -122,8 +122,11 @@ class ApplyCase(unittest.TestCase):
         self.assertTrue(wait_until(lambda: not self.service.is_running(), 60))
         return self.service.said()
 
+    def sources(self):
+        return f"--from=eu={uri(self.postgres, 'eu')}"
+
     def verify(self):
-        return self.service.attempt("verify", f"--from=eu={uri(self.postgres, 'eu')}")
+        return self.service.attempt("verify", self.sources())
 
     def check(self, query, expected=None):
         """The query must give the expected rows, by default the source's, and `verify` must pass."""

@@ -151,6 +151,25 @@ class CopiesTest(ApplyCase):
                    ["Task 31, task #31 and user no. 11, in 1 day|team_1.pdf"])
         self.assertIn("Not checked:", self.verify().stdout)
 
+    def test_a_number_after_a_hash_mark_needs_no_name(self):
+        self.create(MODELS + "CREATE TABLE memo (id serial PRIMARY KEY, body text)")
+        rows = self.fill("""INSERT INTO memo VALUES (1, '#1 is the same as #1 (#1), says user #1'),
+                                                    (2, '&#1; <a href="#1"> #001')""")
+        self.assertCountEqual(self.questions(), ["memo.body/text:#=?", "memo.body/text:user=?"])
+        self.accept_proposals("--references=memo.body/text:#=desk_task,memo.body/text:user=auth_user")
+        self.deliver(rows)
+        self.check("SELECT body FROM memo ORDER BY id",
+                   ["#31 is the same as #31 (#31), says user #11", '&#1; <a href="#1"> #001'])
+
+    def test_a_column_with_keys_in_few_rows_raises_a_question(self):
+        self.create(MODELS + "CREATE TABLE edit (id serial PRIMARY KEY, field text, before text, after text)")
+        rows = self.fill("""INSERT INTO edit (field, before, after) VALUES ('Team', 'none', '1'), ('Size', '1', 'large'),
+                              ('Status', 'open', 'closed'), ('Status', 'closed', 'open')""")
+        self.assertEqual(self.questions(), ["edit.after=?"])
+        self.accept_proposals("--references=edit.after=@field", "--types=Team=desk_team,Size=none,Status=none")
+        self.deliver(rows)
+        self.check("SELECT before, after FROM edit ORDER BY id LIMIT 2", ["none|21", "1|large"])
+
     def test_each_number_that_an_underscore_joins_has_its_own_rule(self):
         self.create(MODELS + "CREATE TABLE line (id serial PRIMARY KEY, code text)")
         rows = self.fill("INSERT INTO line VALUES (1, '1_1'), (2, '1_1_2868114417'), (3, '1__1')")

@@ -93,6 +93,51 @@ class ImpliedTest(ApplyCase):
         self.fill(f"INSERT INTO item VALUES {row}, {row}")
         self.assertCountEqual(self.broken(), [f"item.{column}" for column in files])
 
+    def test_files_in_other_columns_and_within_documents(self):
+        self.create("""CREATE TABLE photo (id serial PRIMARY KEY, image text);
+                       CREATE TABLE page (id serial PRIMARY KEY, data jsonb, body text, remote text)""")
+        self.merged("INSERT INTO photo (image) VALUES ('up/a.png'), ('up/a.png')")
+        page = """(DEFAULT, '{"image": "up/%s.png"}', '<img src="/media/b.png">', '<img src="//cdn.example/c.png">')"""
+        self.merged(f"INSERT INTO page VALUES {page % 'own'}, {page % 'own'}")
+        self.apply(f"INSERT INTO page VALUES {page % 'a'}, {page % 'a'}")
+        self.assertCountEqual(self.broken(), ["photo.image", "page.data", "page.body"])
+
+    def test_a_decision_does_not_hide_a_later_change(self):
+        self.create("CREATE TABLE person (id serial PRIMARY KEY, email text UNIQUE, note text)")
+        self.merged("INSERT INTO person (email) VALUES ('a')")
+        self.apply("INSERT INTO person (email) VALUES ('a'), ('b')", collision=1)
+        self.service.run("resolve", "eu", "person", "1", "--set=email=a2")
+        self.service.run("resolve", "eu", "person", "2", "--set=email=b2", "--force")
+        self.apply("UPDATE person SET note = 'new' WHERE id = 1")
+        self.check("SELECT email FROM person ORDER BY 1", ["a", "a2", "b2"])
+        self.apply("UPDATE person SET email = email || '3'")
+        refusal = self.refusal("verify", self.sources())
+        self.assertEqual(re.findall(r'^overridden: eu public.person (\d).* changed "email"', refusal, re.MULTILINE),
+                         ["1", "2"])
+        self.service.run("resolve", "eu", "person", "1", "--set=email=a3", "--force")
+        self.apply("UPDATE person SET email = 'b2' WHERE id = 2; UPDATE person SET note = 'newer'")
+        self.check("SELECT email FROM person ORDER BY 1", ["a", "a3", "b2"])
+
+    def test_a_renamed_row_must_not_share_its_permission(self):
+        flags = ["--merge_equal=django_content_type,auth_permission"]
+        self.create("""CREATE TABLE django_content_type (id serial PRIMARY KEY, app_label text, model text UNIQUE);
+                       CREATE TABLE auth_permission (id serial PRIMARY KEY, codename text UNIQUE,
+                                                     content_type_id int REFERENCES django_content_type);
+                       CREATE TABLE queue (id serial PRIMARY KEY, slug text UNIQUE)""", *flags)
+        rows = """INSERT INTO django_content_type VALUES (DEFAULT, 'desk', 'queue');
+                  INSERT INTO auth_permission VALUES (DEFAULT, 'add_queue', 1), (DEFAULT, 'access_support', 1);
+                  INSERT INTO queue (slug) VALUES ('support'), ('queue')"""
+        self.merged(rows)
+        self.apply(rows, collision=2)
+        for key in "12":
+            self.service.run("resolve", "eu", "queue", key, f"--set=slug=eu-{key}")
+        refusal = self.refusal("verify", self.sources())
+        self.assertEqual(re.findall(r"^overridden: eu public.queue (\d).* permission (\w+) ", refusal, re.MULTILINE),
+                         [("1", "access_support")])
+        self.plan(*flags, "--unique=auth_permission.codename=none")
+        self.deliver([])
+        self.assertEqual(self.broken(), [])
+
     def test_an_earlier_plan_fails_only_for_recognised_rules(self):
         self.create("CREATE TABLE tax (id serial PRIMARY KEY, code text, is_default bool)")
         self.service.plan.write_text(json.dumps(json.loads(self.service.plan.read_text()) | {"version": 2}))

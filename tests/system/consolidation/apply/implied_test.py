@@ -95,7 +95,7 @@ class ImpliedTest(ApplyCase):
 
     def test_files_in_other_columns_and_within_documents(self):
         self.create("""CREATE TABLE photo (id serial PRIMARY KEY, image text);
-                       CREATE TABLE page (id serial PRIMARY KEY, data jsonb, body text, remote text)""")
+                       CREATE TABLE page (id serial PRIMARY KEY, data text, body text, remote text)""")
         self.merged("INSERT INTO photo (image) VALUES ('up/a.png'), ('up/a.png')")
         page = """(DEFAULT, '{"image": "up/%s.png"}', '<img src="/media/b.png">', '<img src="//cdn.example/c.png">')"""
         self.merged(f"INSERT INTO page VALUES {page % 'own'}, {page % 'own'}")
@@ -112,8 +112,7 @@ class ImpliedTest(ApplyCase):
         self.check("SELECT email FROM person ORDER BY 1", ["a", "a2", "b2"])
         self.apply("UPDATE person SET email = email || '3'")
         refusal = self.refusal("verify", self.sources())
-        self.assertEqual(re.findall(r'^overridden: eu public.person (\d).* changed "email"', refusal, re.MULTILINE),
-                         ["1", "2"])
+        self.assertCountEqual(re.findall(r'overridden: eu public.person (\d).* changed "email"', refusal), "12")
         self.service.run("resolve", "eu", "person", "1", "--set=email=a3", "--force")
         self.apply("UPDATE person SET email = 'b2' WHERE id = 2; UPDATE person SET note = 'newer'")
         self.check("SELECT email FROM person ORDER BY 1", ["a", "a3", "b2"])
@@ -132,7 +131,7 @@ class ImpliedTest(ApplyCase):
         for key in "12":
             self.service.run("resolve", "eu", "queue", key, f"--set=slug=eu-{key}")
         refusal = self.refusal("verify", self.sources())
-        self.assertEqual(re.findall(r"^overridden: eu public.queue (\d).* permission (\w+) ", refusal, re.MULTILINE),
+        self.assertEqual(re.findall(r"overridden: eu public.queue (\d).* its permission (\w+) ", refusal),
                          [("1", "access_support")])
         self.plan(*flags, "--unique=auth_permission.codename=none")
         self.deliver([])

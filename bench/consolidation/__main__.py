@@ -97,7 +97,8 @@ def measure(order: str, total: int) -> dict[str, Any]:
         postgres.sql("VACUUM ANALYZE; CHECKPOINT", "source")
         service = Tables(folder / "service", instance="eu", records=folder / "records", into=uri(postgres, "merged"))
         stack.callback(service.remove)
-        service.write_plan(uri(postgres, "source"))
+        service.write_plan(uri(postgres, "source"),
+                           "--references=client.email/file:client=none,client.name/text:client=none")
         samples = follow(service, total)
         say(f"{order}: verifying")
         began = time.monotonic()

@@ -419,7 +419,7 @@ class Examiner {
       Ask({"references", name, "", "choose @" + type_column + " if that column names its table", Question::kLikely});
   }
 
-  // A log of changes has keys only in some rows, and another column says in which: ('Queue', '1') but ('Status', 'Open').
+  // A log of changes has keys only in some rows, such as ('Queue', '1') but not ('Status', 'Open').
   void ExamineMixed(const std::string& column, const Scalars& seen) {
     if (settled_.contains(column) || seen.singles == 0 || seen.others == 0) return;
     for (const v1::Column& labels : table_.columns()) {

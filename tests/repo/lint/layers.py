@@ -67,6 +67,7 @@ SHARED_INTERNAL = {
     "daybook/base/internal/client_certificate.h": {"grpc", "http", "auth"},
     "daybook/base/internal/environment.h": {"http", "app"},
     "daybook/base/internal/hex.h": {"codec", "store", "cdc", "postgres", "capture"},
+    "daybook/base/internal/json_doubles.h": {"app", "tool"},
     "daybook/base/internal/periodic_task.h": {
         "store", "runtime", "bus", "cluster", "app", "subscriptions", "erasure", "auth", "topics", "capture",
         "console",
@@ -246,7 +247,8 @@ THIRD_PARTY = [
     (r"^libpq-fe\.h$", "libpq",
      ["framework/daybook/postgres/internal/connection.cc", "examples/consolidation/postgres.cc", "bench/floors/"]),
     (r"^boost/(?:json|url)(?:/|\.hpp)|^boost/system/", "Boost.JSON and URL",
-     ["framework/daybook/base/log.cc", "framework/daybook/http/", "framework/daybook/observe/",
+     ["framework/daybook/base/log.cc", "framework/daybook/base/internal/json_doubles.cc",
+      "framework/daybook/http/", "framework/daybook/observe/",
       "framework/daybook/app/", "framework/daybook/capture/", "framework/daybook/cdc/", "framework/daybook/bus/kafka/",
       "framework/daybook/auth/", "framework/daybook/console/", "framework/daybook/subscriptions/",
       "framework/daybook/tool/", "framework/daybook/topics/", "examples/archive/", "examples/consolidation/",

@@ -163,7 +163,8 @@ class CopiesTest(ApplyCase):
 
     def test_a_column_with_keys_in_few_rows_raises_a_question(self):
         self.create(MODELS + "CREATE TABLE edit (id serial PRIMARY KEY, field text, before text, after text)")
-        rows = self.fill("""INSERT INTO edit (field, before, after) VALUES ('Team', 'none', '1'), ('Size', '1', 'large'),
+        rows = self.fill("""INSERT INTO edit (field, before, after) VALUES
+                              ('Team', 'none', '1'), ('Size', '1', 'large'),
                               ('Status', 'open', 'closed'), ('Status', 'closed', 'open')""")
         self.assertEqual(self.questions(), ["edit.after=?"])
         self.accept_proposals("--references=edit.after=@field", "--types=Team=desk_team,Size=none,Status=none")

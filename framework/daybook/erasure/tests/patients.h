@@ -118,9 +118,10 @@ class PatientsTest : public ::testing::Test {
     EXPECT_TRUE(testing::Eventually([&] { return Admin("GET", "/readyz").status == 200; }));
   }
 
-  http::testing::Reply Api(std::string_view method, const std::string& target, const std::string& body = "") const {
+  http::testing::Reply Api(std::string_view method, const std::string& target, const std::string& body = "",
+                           const char* prefer = "wait=60") const {
     return http::testing::Client(running_->http_port(), absl::Minutes(1))
-        .Send(method, target, {{"Prefer", "wait=60"}}, body)
+        .Send(method, target, {{"Prefer", prefer}}, body)
         .value();
   }
   http::testing::Reply Admin(std::string_view method, const std::string& target) const {

@@ -1,12 +1,15 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <vector>
 
+#include "absl/synchronization/notification.h"
 #include "daybook/app/answers.h"
 #include "daybook/erasure/internal/restore/register_file.h"
 #include "daybook/erasure/tests/patients.h"
+#include "daybook/projection/internal/external_model.h"
 #include "daybook/subscriptions/serve.h"
 
 namespace daybook::erasure {
@@ -75,6 +78,65 @@ TEST_F(RestoreTest, WhatALostErasureMayAffectIsWithheldUntilItIsRepeated) {
   EXPECT_THAT(History("a"), ::testing::AllOf(HasSubstr("Admitted"), ::testing::Not(HasSubstr(kName))));
   Start();
   EXPECT_EQ(Report().missing(), 0U);
+}
+
+// A read model in another database that applies nothing, as during the rollout of a new fold.
+class PausedTables final : public projection::internal::ExternalModel {
+ public:
+  std::string_view name() const override { return "tables.v1"; }
+  void Run(projection::internal::ExternalProgress& progress, const std::stop_token& stop) override {
+    progress.Started(0, Position(), 0, Position());
+    absl::Notification stopped;
+    const std::stop_callback notify(stop, [&] { stopped.Notify(); });
+    stopped.WaitForNotification();
+  }
+  absl::Status waiting() const override { return absl::UnavailableError("another release runs"); }
+
+  void RebuildAtStart(std::function<void()> /*done*/) override {}
+  absl::StatusOr<std::vector<projection::ParkedMessage>> OldestParked(
+      const projection::ParkedKey& /*key*/) const override {
+    return waiting();
+  }
+  void ReadRows(projection::internal::RowsHandler read) const override { read(waiting()); }
+  absl::Status SampleOnce(absl::FunctionRef<absl::Status(const std::string&)> /*sample*/) override {
+    return absl::OkStatus();
+  }
+  void Release(projection::Unpark /*how*/, std::optional<std::string> /*key*/,
+               projection::UnparkedHandler /*done*/) override {}
+  void Serve(absl::Duration /*timeout*/, projection::ReachedHandler /*done*/) override {}
+  void RemoveVersion(projection::ReachedHandler /*done*/) override {}
+};
+
+struct PausedDatabase final : app::Extension {
+  template <class...>
+  app::internal::ModelPart Declare(std::vector<std::shared_ptr<app::Extension>>& extensions) const {
+    extensions.push_back(std::make_shared<PausedDatabase>());
+    const auto add = [](auto& /*runner*/, const auto& /*upcasters*/) { return absl::OkStatus(); };
+    const auto always = [] { return true; };
+    return {.name = "tables.v1", .add = add, .is_wanted = always, .categories = {"patient"}, .is_external = true};
+  }
+
+  absl::Status Configure(app::EngineOptions& options, app::Host& /*host*/) override {
+    options.add_external_models.emplace_back(
+        [](app::Engine& engine) { return engine.models().AddExternal(std::make_shared<PausedTables>()); });
+    return absl::OkStatus();
+  }
+};
+
+TEST_F(RestoreTest, EmbeddedReadModelsDoNotWaitForAnotherDatabaseToApplyARepeatedErasure) {
+  Start();
+  ASSERT_TRUE(Admit("a", kName));
+  ASSERT_TRUE(Admit("b", "Bea"));
+  BackUp();
+  Forget("a");
+  Restore();
+  App app = PatientApp();
+  app.ProjectTo<PausedTables, Patient>(PausedDatabase());
+  ASSERT_EQ(TryStart(std::move(app)), absl::OkStatus());
+  EXPECT_NE(Api("DELETE", "/patients/a", "", "wait=0").status / 100, 4);
+  EXPECT_TRUE(testing::Eventually([&] { return Admin("GET", "/readyz").status == 200; }));
+  EXPECT_THAT(Api("GET", "/patients/b").body, HasSubstr("Bea"));
+  EXPECT_THAT(Admin("GET", "/readyz?verbose").body, HasSubstr("have not applied the repeated erasures"));
 }
 
 TEST_F(RestoreTest, ALogThatWasRolledBackAloneShowsNoErasedValues) {

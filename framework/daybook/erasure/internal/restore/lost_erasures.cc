@@ -85,16 +85,26 @@ Names LostErasures::ModelsOfStates() const {
   return names;
 }
 
+void LostErasures::ReleaseApplied() {
+  const auto is_external = [this](const std::string& model) { return engine_.models().External(model) != nullptr; };
+  for (auto next = streams_.begin(); next != streams_.end();) {
+    const auto entry = next++;
+    auto& [stream, lost] = *entry;
+    if (!lost.repeated_at) continue;
+    const auto pending = engine_.models().Pending(ModelsOf({CategoryOf(stream)}), LogPlaces{*lost.repeated_at});
+    if (!std::ranges::all_of(pending, is_external)) continue;
+    has_changed_ |= !std::exchange(lost.is_applied_here, true) || pending.empty();
+    if (pending.empty()) streams_.erase(entry);
+  }
+}
+
 bool LostErasures::Update() {
   if (is_empty_) return false;
   Names of_states = ModelsOfStates();  // a read model that is being rebuilt shows its kind only after a while
   const absl::MutexLock lock(&mu_);
   if (streams_.empty()) return false;
-  const std::size_t applied = std::erase_if(streams_, [this](const auto& entry) {
-    const std::optional<LogPlace>& place = entry.second.repeated_at;
-    return place && engine_.models().Pending(ModelsOf({CategoryOf(entry.first)}), LogPlaces{*place}).empty();
-  });
-  if (applied == 0 && !has_changed_ && of_states == models_of_states_) return false;
+  ReleaseApplied();
+  if (!has_changed_ && of_states == models_of_states_) return false;
   models_of_states_ = std::move(of_states);
   Publish();
   return streams_.empty();
@@ -109,8 +119,12 @@ void LostErasures::SetStates(States states) {
 void LostErasures::Publish() {
   auto next = std::make_shared<Withheld>();
   std::map<std::string, Names> keys;  // by category
+  Names external;                     // the categories whose read models in another database are withheld
   for (const auto& [stream, lost] : streams_) {
     if (states_ == States::kWithheld) next->streams.insert(stream);
+    external.insert(CategoryOf(stream));
+    for (const auto& [instance, exposure] : lost.exposures) external.insert(exposure.process->category);
+    if (lost.is_applied_here) continue;
     keys[CategoryOf(stream)].insert(stream.substr(stream.find('/') + 1));
     for (const auto& [instance, exposure] : lost.exposures) keys[exposure.process->category].emplace(instance.key());
   }
@@ -122,6 +136,9 @@ void LostErasures::Publish() {
         next->models.insert(model);
       }
     }
+  }
+  for (const std::string& model : ModelsOf(external)) {
+    if (engine_.models().External(model) != nullptr) next->models.insert(model);
   }
   has_changed_ = false;
   {

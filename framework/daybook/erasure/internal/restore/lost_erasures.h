@@ -27,6 +27,8 @@ namespace daybook::erasure::internal {
 //   1. Until a stream's erasing event is stored again, all its events are hidden. So are those of the process
 //      instances that got them, and these instances make no calls.
 //   2. Its state and the rows that may come from it are withheld until the read models have applied that event.
+//   3. The embedded read models do not wait for those in another database. Such a model can wait for a rollout to
+//      finish, and the rollout waits for this instance to become ready.
 class LostErasures {
  public:
   using Withheld = app::internal::Withheld;
@@ -58,11 +60,13 @@ class LostErasures {
     std::int64_t erased_at_us = 0;
     Exposures exposures;
     std::optional<LogPlace> repeated_at;
+    bool is_applied_here = false;  // only read models in another database lack the repeated erasure
   };
 
   void Expose(Stream& stream, Exposures found) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   std::vector<std::string> ModelsOf(const Withheld::Names& categories) const;
   Withheld::Names ModelsOfStates() const;
+  void ReleaseApplied() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) ABSL_LOCKS_EXCLUDED(snapshot_mu_);
 
   app::Engine& engine_;

@@ -17,7 +17,7 @@ struct Duplicate {
   bool is_recognized = false;
 };
 
-// These return SQL for the destination's row t and its entry m of the key map: the join's condition, and the row's name.
+// These return SQL for the destination's row t and its entry m in the key map: the join condition, and a row's name.
 std::string IsMappedRowSql(const Table& table);
 std::string RowLabelSql(const Table& table);
 

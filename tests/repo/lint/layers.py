@@ -116,7 +116,7 @@ SHARED_INTERNAL = {
     "daybook/process/internal/saga/saga_machine.h": {"console"},
     "daybook/process/internal/todo.h": {"console", "topics"},
     "daybook/projection/internal/checkpoint.h": {"console"},
-    "daybook/projection/internal/external_model.h": {"app", "postgres", "topics"},
+    "daybook/projection/internal/external_model.h": {"app", "erasure", "postgres", "topics"},
     "daybook/projection/internal/keys.h": {"console", "app"},
     "daybook/projection/internal/model_marks.h": {"app", "erasure", "topics", "tool"},
     "daybook/projection/internal/model_tables.h": {"app", "tool"},

@@ -39,7 +39,8 @@ void WatchOverrides(Change& change) {
     const std::string hash = HashOfCell(column, change.cells[index]);
     std::string& known = mapping.source_hashes[decided->first];
     if (known == hash) continue;
-    known = known.empty() || hash == HashOfCell(column, decided->second) ? hash : kChangedMark + hash;
+    const bool is_harmless = known.empty() || hash == HashOfCell(column, decided->second);
+    known = absl::StrCat(is_harmless ? "" : kChangedMark, hash);
     mapping.is_dirty = true;
   }
 }

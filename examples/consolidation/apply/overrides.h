@@ -12,7 +12,7 @@ namespace tables::apply {
 
 // Remembers the source's values of the decided columns, and marks those that have changed.
 void WatchOverrides(Change& change);
-// Starts to watch a column that is about to be decided. `row` is the destination's row, or empty if there is none.
+// Records a column's value before --set replaces it. `row` is the destination's row, or empty if there is none.
 void WatchNewOverride(const Change& change, std::size_t column, const Values& row);
 // Returns the decided columns that the source has changed since the decision.
 Columns OutdatedOverrides(const Change& change);

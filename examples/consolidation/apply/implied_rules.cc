@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/substitute.h"
 #include "consolidation/apply/nested_sets.h"
 #include "consolidation/plan.h"
@@ -19,8 +20,6 @@ constexpr char kNameWords[] =
     "path permalink ref reference sku slug token uid upc uri url username uuid";
 constexpr char kScopeWords[] =
     "app category country currency group kind lang language locale module namespace scope section site tenant type";
-
-bool IsPlainText(const v1::Column& column) { return !column.as_text() && HasWord(column.sql_type(), "text character"); }
 
 // Some types, such as json, cannot be grouped.
 std::string ValueSql(const Column& column) {
@@ -76,6 +75,13 @@ ImpliedRule IgnoringCase(const Table& table, ImpliedRule rule) {
   return rule;
 }
 
+// A status such as "default" marks a single row, while the column's other values repeat.
+ImpliedRule FlagValueRule(const Table& table, std::size_t index) {
+  ImpliedRule rule = IgnoringCase(table, {ImpliedRule::kFlag, index, ""});
+  rule.condition = absl::StrCat(rule.value, " IN ('", absl::StrReplaceAll(kFlagWords, {{" ", "', '"}}), "')");
+  return rule;
+}
+
 std::optional<ImpliedRule> ColumnRule(const Table& table, std::size_t index) {
   const Column& column = table.columns[index];
   const std::string& name = column.source.name();
@@ -107,11 +113,12 @@ std::vector<ImpliedRule> ImpliedRulesOf(const Table& table) {
   for (const std::size_t index : table.all) {
     const v1::Uniqueness* const decision = DecisionOn(table, index);
     if (decision != nullptr && decision->per().empty()) continue;
-    const bool is_text = IsPlainText(table.columns[index].source);
+    const v1::Column& column = table.columns[index].source;
+    if (column.type() == v1::TEXT && !column.as_text()) rules.push_back(FlagValueRule(table, index));
     const auto rule = root && root->column == index ? root : ColumnRule(table, index);
     if (!rule) continue;
     rules.push_back(*rule);
-    if (is_text && (rule->kind == ImpliedRule::kName || rule->kind == ImpliedRule::kValue))
+    if (IsPlainText(column) && (rule->kind == ImpliedRule::kName || rule->kind == ImpliedRule::kValue))
       rules.push_back(IgnoringCase(table, *rule));
   }
   return rules;

@@ -39,7 +39,8 @@ void WatchOverrides(Change& change) {
     const std::string hash = HashOfCell(column, change.cells[index]);
     std::string& known = mapping.source_hashes[decided->first];
     if (known == hash) continue;
-    const bool is_harmless = known.empty() || hash == HashOfCell(column, decided->second);
+    // If the value at the time of the decision is unknown, this version may have changed it.
+    const bool is_harmless = IsCopiedVerbatim(*change.table, index) && hash == HashOfCell(column, decided->second);
     known = absl::StrCat(is_harmless ? "" : kChangedMark, hash);
     mapping.is_dirty = true;
   }
@@ -49,7 +50,9 @@ void WatchNewOverride(const Change& change, std::size_t column, const Values& ro
   const Table& table = *change.table;
   const std::string& name = table.columns[column].source.name();
   Mapping& mapping = change.mapping();
-  if (mapping.overrides.contains(name)) {
+  if (absl::c_linear_search(change.present, column)) {
+    mapping.source_hashes[name] = HashOfCell(table.columns[column], change.cells[column]);
+  } else if (mapping.overrides.contains(name)) {
     if (std::string& known = mapping.source_hashes[name]; known.starts_with(kChangedMark)) known.erase(0, 1);
   } else if (!row.empty() && (!row[column] || IsCopiedVerbatim(table, column))) {
     mapping.source_hashes[name] = HashOfCell(table.columns[column], row[column]);

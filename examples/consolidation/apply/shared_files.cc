@@ -47,7 +47,7 @@ std::string FilesOfRowSql(const Table& table, std::vector<std::string>& subjects
   std::vector<std::string> parts;
   for (const Column& column : table.columns) {
     const std::string& name = column.source.name();
-    const bool is_text = !column.source.as_text() && HasWord(column.source.sql_type(), "text character");
+    const bool is_text = IsPlainText(column.source);
     const auto decides_it = [&](const v1::Uniqueness& decision) { return decision.column() == name; };
     if (!is_text && !HasWord(column.source.sql_type(), "json jsonb")) continue;
     if (absl::c_any_of(table.planned.unique(), decides_it)) continue;

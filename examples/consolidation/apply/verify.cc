@@ -178,7 +178,7 @@ class Verifier {
   void CheckOverrides(const Change& change) {
     std::string problem = permissions_.ProblemOf(change);
     if (const Columns outdated = OutdatedOverrides(change); problem.empty() && !outdated.empty()) {
-      problem = absl::StrCat("its source has changed ", change.table->List(outdated),
+      problem = absl::StrCat("its source may have changed ", change.table->List(outdated),
                              " since the decision. Set the new value, or confirm the decided one, with resolve --set "
                              "--force");
     }

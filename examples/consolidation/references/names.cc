@@ -92,6 +92,8 @@ bool HasWord(const std::string& name, const char* words) {
                         [&](const std::string& word) { return absl::StrContains(list, " " + word + " "); });
 }
 
+bool IsPlainText(const v1::Column& column) { return !column.as_text() && HasWord(column.sql_type(), "text character"); }
+
 std::string StemOf(const std::string& name) {
   std::vector<std::string> words = WordsOf(name);
   std::erase_if(words, [](const std::string& word) { return HasWord(word, "id ids pk pks fk ref refs"); });

@@ -15,6 +15,8 @@ namespace tables {
 std::vector<std::string> WordsOf(const std::string& name);
 // Returns whether a name has one of the words in a list that spaces separate.
 bool HasWord(const std::string& name, const char* words);
+// Returns whether a column has one of the types text, varchar and char.
+bool IsPlainText(const v1::Column& column);
 // Returns a name without an ending such as _id.
 std::string StemOf(const std::string& name);
 bool IsNamedLikeReference(const std::string& name);

@@ -223,7 +223,7 @@ std::set<std::string> Sampler::LabelsOfIntegers(const v1::Table& table, const st
 
 bool Sampler::IsEncoded(const v1::Table& table, const v1::Column& column) {
   const bool is_binary = column.sql_type() == "bytea";
-  const bool is_text = !column.as_text() && HasWord(column.sql_type(), "text character");
+  const bool is_text = IsPlainText(column);
   if (!readable_.contains(table.name()) || (!is_binary && !is_text)) return false;
   const std::string rows = Rows(table, "substr(" + Quote(column.name()) + ", 1, 80)::text AS head");
   const std::string sql = absl::StrCat("SELECT 1 FROM ", rows, R"( sampled WHERE head COLLATE "C" )",

@@ -77,6 +77,14 @@ class ImpliedTest(ApplyCase):
         self.apply("INSERT INTO tag (name, lang) VALUES ('A', 'en')")
         self.assertEqual(self.broken(), [])
 
+    def test_a_default_that_is_stored_as_text(self):
+        self.create("CREATE TABLE theme (id serial PRIMARY KEY, status text, tone text)")
+        self.fill("""INSERT INTO theme (status, tone)
+                     VALUES ('Default', 'main'), ('other', 'main'), ('other', 'dark')""")
+        self.assertEqual(self.broken(), ["theme.status"])
+        self.apply("UPDATE theme SET status = 'other'")
+        self.assertEqual(self.broken(), [])
+
     def test_a_scope_of_three_columns(self):
         self.create("""CREATE TABLE price (id serial PRIMARY KEY, kind text, country text, currency text, lang text,
                                            is_default bool)""")
@@ -116,6 +124,18 @@ class ImpliedTest(ApplyCase):
         self.service.run("resolve", "eu", "person", "1", "--set=email=a3", "--force")
         self.apply("UPDATE person SET email = 'b2' WHERE id = 2; UPDATE person SET note = 'newer'")
         self.check("SELECT email FROM person ORDER BY 1", ["a", "a3", "b2"])
+
+    def test_a_decided_reference_does_not_hide_the_first_change(self):
+        self.create(SITES + "CREATE TABLE page (id serial PRIMARY KEY, site_id int REFERENCES site, note text)",
+                    "--unique=page.site_id=none,page.id=none")
+        self.merged("INSERT INTO site (domain) VALUES ('a'), ('b')")
+        self.apply("INSERT INTO site (domain) VALUES ('c'), ('d'); INSERT INTO page (site_id) VALUES (1)")
+        self.service.run("resolve", "eu", "page", "1", "--set=site_id=2", "--force")
+        self.apply("UPDATE page SET site_id = 2")
+        self.assertIn('changed "site_id"', self.refusal("verify", self.sources()))
+        self.service.run("resolve", "eu", "page", "1", "--set=site_id=4", "--force")
+        self.apply("UPDATE page SET note = 'new'")
+        self.check("SELECT site_id FROM page", ["4"])
 
     def test_a_renamed_row_must_not_share_its_permission(self):
         flags = ["--merge_equal=django_content_type,auth_permission"]

@@ -259,7 +259,6 @@ void Committer::Count(const Request& answered) {
 }
 
 void Committer::Count(const OutcomeCounts& counts) {
-  Increase(counters_.events, counts.events);
   Increase(counters_.committed, counts.committed);
   Increase(counters_.unchanged, counts.unchanged);
   Increase(counters_.rejected, counts.rejected);
@@ -488,6 +487,7 @@ void Committer::Finish(Work& work) {
     if (decider_waits_) decider_wakeup_.Signal();
   }
   Count(work.follow_ups);
+  for (const auto& append : work.batch.appends) Increase(counters_.events, append.events.size());
   snapshot_writer_.Queue(work.snapshots);
   AnswerInOrder(work.answers);
   decider_.Reuse(work.batch);

@@ -42,18 +42,15 @@ struct OutcomeCounts {
   std::uint64_t committed = 0;
   std::uint64_t unchanged = 0;
   std::uint64_t rejected = 0;
-  std::uint64_t events = 0;
 
   void Add(const CommandOutcome& outcome) {
     using Result = CommandOutcome::Result;
     ++(outcome.result == Result::kCommitted ? committed : outcome.result == Result::kUnchanged ? unchanged : rejected);
-    events += outcome.event_count;
   }
   void Add(const OutcomeCounts& more) {
     committed += more.committed;
     unchanged += more.unchanged;
     rejected += more.rejected;
-    events += more.events;
   }
 };
 

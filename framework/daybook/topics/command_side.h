@@ -86,6 +86,8 @@ struct CommandService {
   ServiceAggregates aggregates;
   std::vector<std::string> command_topics;
   std::vector<bus::EventRoute> routes;  // one for every aggregate
+  // Empty = bus::DecodeCommand.
+  std::function<absl::StatusOr<bus::BusCommand>(const bus::Record&)> decode = nullptr;
 };
 
 // Returns the required configuration of all topics of the service: one partition for its single log, unlimited

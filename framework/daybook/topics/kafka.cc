@@ -44,7 +44,7 @@ void DeclareKafkaRoles(app::internal::ProcessRoles& roles) {
 }
 
 CommandService CommandServiceOf(const App& app, const KafkaTopics& topics) {
-  CommandService service = {app.info().name, AggregatesOf(app), topics.command_topics, topics.routes};
+  CommandService service = {app.info().name, AggregatesOf(app), topics.command_topics, topics.routes, topics.decode};
   const auto& models = app.parts().models;
   for (const app::internal::AggregatePart& aggregate : app.aggregates()) {
     const auto is_its_todo_list = [&](const auto& model) { return model.process == aggregate.category; };

@@ -1,11 +1,14 @@
 #ifndef DAYBOOK_TOPICS_KAFKA_H_
 #define DAYBOOK_TOPICS_KAFKA_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "daybook/app/extension.h"
+#include "daybook/bus/command_record.h"
 #include "daybook/bus/event_publisher.h"
 
 namespace daybook::topics {
@@ -16,6 +19,9 @@ struct KafkaTopics {
   std::vector<std::string> command_topics = {};
   // One for each aggregate. Empty = APP.CATEGORY.events.v1 for each, without state topics.
   std::vector<bus::EventRoute> routes = {};
+  // Turns each record of the command topics into a command, so a service can validate, translate or refuse it. An error
+  // dead-letters the record. See bus::CommandConsumerOptions::decode. Empty = every command of every aggregate.
+  std::function<absl::StatusOr<bus::BusCommand>(const bus::Record&)> decode = nullptr;
 };
 
 // Returns the extension that lets settings choose a service's modes. It does nothing until they are set.

@@ -119,6 +119,7 @@ absl::Status TopicStages::StartConsuming(const CommandSideOptions& side, bus::Bu
   bus::CommandConsumerOptions consuming;
   consuming.name = side.service.name;
   consuming.topics = side.service.command_topics;
+  if (side.service.decode) consuming.decode = side.service.decode;
   if (const auto* const gate = engine_.gate()) consuming.may_read = [gate] { return gate->MayReadTopics(); };
   consuming.log_is_shared = engine_.is_shared();
   consuming.in_flight_max = side.in_flight_max;

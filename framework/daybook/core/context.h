@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_CORE_CONTEXT_H_
 #define DAYBOOK_CORE_CONTEXT_H_
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,7 @@ namespace daybook {
 
 namespace internal {
 class Parts;
+inline constexpr std::string_view kPinnedPrefix("\0partition ", 11);
 }  // namespace internal
 
 // Name-based ids (RFC 9562 version 5), given to the decider so that it needs no hash library of its own.
@@ -62,6 +64,15 @@ enum class Acting {
   kAsService,  // any aggregate; do not use it with a key that the caller may choose freely
 };
 
+// Returns the PlacementOf value that pins a stream to a partition, modulo their number. Every decision in that
+// partition may use the stream, whatever its own PlacementOf value.
+//
+//   // "widget~3" is the stock that orders in partition 3 draw from.
+//   static std::string PlacementOf(std::string_view key) { return daybook::InPartition(NumberIn(key)); }
+inline std::string InPartition(PartitionId partition) {
+  return std::string(internal::kPinnedPrefix).append(std::to_string(partition.value()));
+}
+
 // All that a decider may know besides its state and the command: it reads no clock, randomness, I/O or globals.
 //
 // The runtime fills one per command. Thread safety: const while Decide runs. Views and references live as long as the
@@ -80,6 +91,9 @@ struct Context {
 
   internal::Parts* parts = nullptr;  // internal to the framework: serves Read and Try
 
+  PartitionId partition = {};  // holds the stream; see InPartition
+  std::size_t partitions = 1;  // of the service; an import can change both
+
   // Returns another aggregate's state before this command; the empty state if it has no events. No other command can
   // change that state until this one is decided. A command may read 1,000 times.
   //
@@ -97,7 +111,7 @@ struct Context {
   //
   // The part's events are committed with this decision's events, and are discarded if it emits none. A command has at
   // most 256 parts, each for a different aggregate. A part may call Read, but not Try. With several partitions, all
-  // aggregates of a command must have the same PlacementOf value.
+  // aggregates of a command must have the same PlacementOf value, or be pinned to its partition.
   template <class A>
   [[nodiscard]] std::optional<Reject> Try(std::string_view key, const typename A::Command& command,
                                           Acting acting = Acting::kAsCaller) const;

@@ -127,7 +127,7 @@ void PartitionSet::StoreInput(std::shared_ptr<InputProgress>, OutcomeHandler don
 
 const internal::AggregateOps& PartitionSet::Register(std::unique_ptr<internal::AggregateOps> ops) {
   const internal::AggregateOps& registered = parts_.front()->Register(std::move(ops));
-  if (parts_.size() > 1) registered.registry->is_partitioned = true;
+  registered.registry->partitions = parts_.size();
   return registered;
 }
 

@@ -144,8 +144,17 @@ class Parts {
   template <class A>
   std::optional<Reject> Try(const Context& lead, std::string_view key, const typename A::Command& command,
                             Acting acting) {
-    Context context = {lead.now,       {},  lead.actor, StreamId(A::kCategory, key), {}, lead.ids, lead.tagged,
-                       lead.processes, this};
+    Context context = {lead.now,
+                       {},
+                       lead.actor,
+                       StreamId(A::kCategory, key),
+                       {},
+                       lead.ids,
+                       lead.tagged,
+                       lead.processes,
+                       this,
+                       lead.partition,
+                       lead.partitions};
     CheckTry(context.stream);
     Found found = Open<A>(context.stream, &command, acting);
     if (failure_) return failure_;
@@ -213,13 +222,17 @@ class Parts {
     if (!stream.IsValid()) {
       Fail("The key of the " + std::string(A::kCategory) + " must be 1 to 255 bytes without control characters.",
            "BAD_STREAM_KEY");
-    } else if (placement_ != nullptr && placement_(lead_->stream.key()) != PlacementOf<A>(stream.key())) {
+    } else if (placement_ != nullptr && !IsWithLead(PlacementOf<A>(stream.key()))) {
       Fail("One command cannot use both " + lead_->stream.text() + " and " + stream.text() +
                ", because they may be in different partitions. Use a saga. Or give them the same PlacementOf value, "
                "and move the stored aggregates with --relocate_from.",
            "ACROSS_PARTITIONS", Code::kFailedPrecondition);
     }
     return failure_ ? Found() : Find({stream, &kTypeTag<A>, command, acting});
+  }
+
+  bool IsWithLead(const std::string& placement) const {
+    return placement == placement_(lead_->stream.key()) || placement == InPartition(lead_->partition);
   }
 
   // Moves `found` past the stream's accepted parts, and returns the last of them, or null.

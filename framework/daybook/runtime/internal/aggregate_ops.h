@@ -166,8 +166,8 @@ class OpsRegistry {
   // Null if the category is unknown.
   const AggregateOps* Find(std::string_view category) const;
 
-  // Set by a PartitionSet that spreads these aggregates over several partitions.
-  mutable std::atomic<bool> is_partitioned = false;
+  // The number of partitions over which a PartitionSet spreads these aggregates.
+  mutable std::atomic<std::size_t> partitions = 1;
   // Counts the calls of CorrectFold.
   mutable std::atomic<std::uint64_t> corrections = 0;
   // Refuses the streams that no command may use. It may be empty, and is set before the first command.

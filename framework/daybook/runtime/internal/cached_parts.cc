@@ -12,7 +12,7 @@
 namespace daybook::runtime::internal {
 
 void CachedParts::BeginCommand(const Request& request, Context& context) {
-  Begin(context, request.ops->registry->is_partitioned ? request.ops->placement() : nullptr);
+  Begin(context, context.partitions > 1 ? request.ops->placement() : nullptr);
   request_ = &request;
   error_ = absl::OkStatus();
   targets_.clear();

@@ -198,6 +198,8 @@ absl::StatusOr<CommandOutcome> Decider::DecideOn(Request& request, CachedState& 
   context.ids = &SystemNameBasedIds();
   context.tagged = &tags_;
   context.processes = &options_.processes;
+  context.partition = options_.partition;
+  context.partitions = request.ops->registry->partitions;
   tags_.BeginCommand(*request.ops->registry);
   parts_.BeginCommand(request, context);
   Decided decided;

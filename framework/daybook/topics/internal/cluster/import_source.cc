@@ -69,7 +69,11 @@ bool AreSeparated(const App& app, const std::string& part, std::string_view lead
     return aggregate.placement.key_of == nullptr ? std::string(key) : aggregate.placement.key_of(key);
   };
   bool differ = false;
-  const auto compare = [&] { differ = value_of(*of_part, part) != value_of(*of_lead, lead); };
+  const auto compare = [&] {
+    const std::string value = value_of(*of_part, part);
+    // A decision chooses a pinned aggregate by its own partition, so it will choose another.
+    differ = !value.starts_with(daybook::internal::kPinnedPrefix) && value != value_of(*of_lead, lead);
+  };
   return runtime::internal::GuardUserCode("PlacementOf", compare).ok() && differ;  // the import reports an exception
 }
 

@@ -1,5 +1,6 @@
 # Payments between banks and wallets: what Daybook does with money under load.
-daybook_add_protos(transfers_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTOS transfers/v1/transfers.proto)
+daybook_add_protos(transfers_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto
+  PROTOS transfers/v1/topics.proto transfers/v1/transfers.proto)
 
 set(page ${CMAKE_CURRENT_BINARY_DIR}/generated/transfers/page.h)
 add_custom_command(
@@ -10,14 +11,14 @@ add_custom_command(
   COMMENT "Embedding the page of transfers"
   VERBATIM)
 
-add_library(transfers_service STATIC ${page} account.cc api.cc callbacks.cc clearing.cc fspiop.cc money.cc requests.cc
-  notices.cc service.cc transfer.cc)
+add_library(transfers_service STATIC ${page} account.cc adapter.cc api.cc callbacks.cc clearing.cc fspiop.cc lending.cc
+  money.cc notices.cc requests.cc results.cc service.cc share.cc transfer.cc views.cc)
 target_include_directories(transfers_service PUBLIC ${PROJECT_SOURCE_DIR}/examples
                            PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
-target_link_libraries(transfers_service PUBLIC transfers_proto daybook::app PRIVATE daybook_warnings)
+target_link_libraries(transfers_service PUBLIC transfers_proto daybook::app daybook::topics PRIVATE daybook_warnings)
 
 add_executable(transfers main.cc)
-target_link_libraries(transfers PRIVATE transfers_service daybook::auth daybook::topics daybook_warnings)
+target_link_libraries(transfers PRIVATE transfers_service daybook::auth daybook_warnings)
 daybook_use_jemalloc(transfers)
 if(TARGET PostgreSQL::PostgreSQL)
   target_link_libraries(transfers PRIVATE daybook::postgres)
@@ -32,6 +33,6 @@ target_link_libraries(transfers_banks PUBLIC transfers_proto daybook::http PRIVA
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(transfers_test SOURCES tests/clearing_test.cc tests/deciders_test.cc tests/service_test.cc
     DEPS transfers_service daybook::testing daybook::http_testing)
-  daybook_test(transfers_simulation_test SOURCES tests/simulation_test.cc
+  daybook_test(transfers_simulation_test SOURCES tests/shares_simulation_test.cc tests/simulation_test.cc
     DEPS transfers_service daybook::process_testing daybook::testing absl::flags absl::flags_parse)
 endif()

@@ -10,14 +10,13 @@
 #include "daybook/app/answers.h"
 #include "daybook/app/engine.h"
 #include "daybook/base/config.h"
-#include "daybook/base/status.h"
 #include "transfers/page.h"
 #include "transfers/requests.h"
 #include "transfers/transfer.h"
 #include "transfers/views.h"
 
 DAYBOOK_FLAG(bool, atomic_transfers, "Transfers", false,
-             "book each new transfer and its accounts in one commit, which is cheaper; needs one partition");
+             "book each new transfer and its accounts in one commit, which is cheaper");
 
 namespace transfers {
 
@@ -47,8 +46,11 @@ struct Pending {
 
 // Responds to a request that is not valid, and returns false.
 bool Admit(const RequestReader& reader, Pending& pending) {
-  std::optional<http::Response> refusal = reader.Refusal();
-  if (!refusal && !pending.participants.Contains(reader.sender().name)) {
+  std::optional<http::Response> refusal;
+  if (const std::optional<v1::Fault> fault = reader.Fault()) {
+    refusal.emplace(fault->code() == Error::UNACCEPTABLE_VERSION ? StatusCode::kNotAcceptable : StatusCode::kBadRequest,
+                    http::kJson, ErrorBody(fault->code(), fault->description()));
+  } else if (!pending.participants.Contains(reader.sender().name)) {
     refusal.emplace(StatusCode::kForbidden, http::kJson,
                     ErrorBody(Error::NOT_VALID, "The caller may not act for the participant in FSPIOP-Source."));
   }
@@ -87,11 +89,7 @@ enum class OnRepeat { kNothing, kSendResult };
 daybook::runtime::OutcomeHandler Responding(Pending pending, OnRepeat on_repeat) {
   return [pending = std::move(pending), on_repeat](const Outcome& outcome) mutable {
     if (!outcome.ok()) return Fail(pending, outcome.status());
-    if (outcome->rejection) {
-      Error::Code code = Error::NOT_VALID;
-      Error::Code_Parse(outcome->rejection->reason, &code);
-      return Refuse(pending, http::ProblemOf(*outcome->rejection), code);
-    }
+    if (outcome->rejection) return Refuse(pending, http::ProblemOf(*outcome->rejection), CodeOf(*outcome->rejection));
     pending.responder.Send(http::Response(pending.accepted));
     if (outcome->event_count > 0 || on_repeat == OnRepeat::kNothing) return;
     // Another instance may have decided, so this one waits until an embedded read model has passed that position.
@@ -122,8 +120,6 @@ void TakeRequest(const http::Request& request, Pending pending) {
 // What the payee says, and nobody else may say.
 void TakeAnswer(const RequestReader& reader, v1::PayeeCommand callback, Pending pending) {
   if (!Admit(reader, pending)) return;
-  callback.set_source(reader.sender().name);
-  callback.set_signed_destination(reader.SignedDestination());
   app::Engine& engine = pending.engine;
   const bool wants_result = callback.fulfil().reported() == TransferState::RESERVED;
   auto respond = Responding(std::move(pending), wants_result ? OnRepeat::kSendResult : OnRepeat::kNothing);
@@ -143,15 +139,13 @@ void TakeAnswer(const RequestReader& reader, v1::PayeeCommand callback, Pending 
 
 void TakeFulfilment(const http::Request& request, Pending pending) {
   RequestReader reader(request);
-  v1::PayeeCommand callback;
-  *callback.mutable_fulfil() = reader.ReadFulfil();
+  v1::PayeeCommand callback = reader.ReadFulfil();
   TakeAnswer(reader, std::move(callback), std::move(pending));
 }
 
 void TakeRejection(const http::Request& request, Pending pending) {
   RequestReader reader(request);
-  v1::PayeeCommand callback;
-  *callback.mutable_rejection() = reader.ReadAbort();
+  v1::PayeeCommand callback = reader.ReadAbort();
   TakeAnswer(reader, std::move(callback), std::move(pending));
 }
 
@@ -165,6 +159,11 @@ void TakeQuery(const http::Request& request, Pending pending) {
   const auto found = transfers.Load(reader.id());
   if (!found.ok()) return Fail(pending, found.status());
   if (is_party(found->state)) {
+    if (pending.callbacks.UsesTopics(reader.sender(), found->state)) {
+      return Fail(pending,
+                  absl::InvalidArgumentError(
+                      "This participant gets no callbacks. Repeat the command on the topic to get the state."));
+    }
     pending.responder.Send(http::Response(pending.accepted));
     return pending.callbacks.SendState(reader.sender(), reader.id(), found->state);
   }
@@ -181,19 +180,9 @@ void TakeQuery(const http::Request& request, Pending pending) {
                            });
 }
 
-absl::Status CheckPartitions(std::size_t partitions) {
-  if (!daybook::FlagValue(FLAGS_atomic_transfers) || partitions <= 1) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      "--atomic_transfers needs one partition, because any two accounts can meet in a transfer. Remove it, and "
-      "Clearing books the transfers across the partitions");
-}
-
 }  // namespace
 
-absl::Status FspiopApi::ReadSettings(const app::Settings& settings) { return CheckPartitions(settings.partitions); }
-
 absl::Status FspiopApi::Start(app::Engine& engine, app::Host& host) {
-  DAYBOOK_RETURN_IF_ERROR(CheckPartitions(engine.partitions().size()));  // a cluster's journal sets their number
   callbacks_ = &host.Keep(std::make_unique<Callbacks>(engine));
   host.AtStop([callbacks = callbacks_] { callbacks->Stop(); });
   return absl::OkStatus();

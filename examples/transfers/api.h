@@ -14,7 +14,6 @@ namespace transfers {
 // GET /transfers/{id}, which is answered by a call.
 class FspiopApi final : public daybook::app::Extension {
  public:
-  absl::Status ReadSettings(const daybook::app::Settings& settings) override;
   absl::Status Start(daybook::app::Engine& engine, daybook::app::Host& host) override;
   absl::Status Serve(const daybook::app::ApiContext& context, daybook::http::Router& router,
                      std::vector<daybook::rpc::ServiceEntry>& services) override;

@@ -1,5 +1,6 @@
 #include "transfers/callbacks.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "daybook/base/status.h"
 #include "daybook/core/stream_id.h"
 #include "transfers/account.h"
+#include "transfers/adapter.h"
 #include "transfers/clearing.h"
 #include "transfers/transfer.h"
 #include "transfers/views.h"
@@ -30,16 +32,6 @@ static void IgnoreResult(const absl::StatusOr<v1::Told>&) {}
 
 static absl::StatusOr<TransferState> LoadTransfer(daybook::app::Engine& engine, const std::string& id) {
   DAYBOOK_ASSIGN_OR_RETURN(auto loaded, engine.executor<Transfer>().Load(id));
-  return std::move(loaded.state);
-}
-
-// From the read model, which is quicker, or from the log if it shows no open account: it may be behind.
-static absl::StatusOr<v1::AccountState> FindAccount(daybook::app::Engine& engine, const std::string& key) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto model, engine.models().Model(Accounts::kName));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> row, model.Get(key));
-  v1::AccountState shown;
-  if (row && shown.ParseFromString(*row) && !shown.opened().suspended()) return shown;
-  DAYBOOK_ASSIGN_OR_RETURN(auto loaded, engine.executor<Account>().Load(key));
   return std::move(loaded.state);
 }
 
@@ -69,6 +61,10 @@ void Callbacks::Carry(std::string_view whom, const std::string& id, bool is_requ
   const absl::StatusOr<std::string> endpoint = EndpointOf(AccountOf(to.name, transfer.terms()));
   if (is_request && transfer.is_atomic() && endpoint.ok() && endpoint->empty())
     return AbortUnpayable(id, std::move(done));
+  if (endpoint.ok() && *endpoint == kTopicsEndpoint) {
+    if (const absl::Status published = CheckResultsArePublished(); !published.ok()) return done(published);
+    return done(v1::Told());
+  }
   if (is_request) return Send(to, endpoint, RequestMessage(transfer), std::move(done));
   const bool is_patch = !is_payer && transfer.is_notification_requested();
   Send(to, endpoint, is_patch ? NotificationMessage(id, transfer) : ResultMessage(to, id, transfer), std::move(done));
@@ -82,6 +78,10 @@ void Callbacks::AbortUnpayable(const std::string& id, Done done) {
     if (!outcome.ok()) return done(outcome.status());
     done(v1::Told());
   });
+}
+
+bool Callbacks::UsesTopics(const Participant& party, const TransferState& transfer) {
+  return EndpointOf(AccountOf(party.name, transfer.terms())).value_or("") == kTopicsEndpoint;
 }
 
 void Callbacks::SendState(const Participant& to, const std::string& id, const TransferState& transfer) {
@@ -98,7 +98,7 @@ void Callbacks::RepeatResult(const Participant& to, const std::string& id) {
 absl::StatusOr<bool> Callbacks::SendError(const Participant& to, const std::string& id, std::string body) {
   const absl::StatusOr<std::string> endpoint = AnyEndpointOf(to.name, id);
   if (!endpoint.ok()) return absl::UnavailableError("The sender's address cannot be read. Send the request again.");
-  if (endpoint->empty()) return false;
+  if (endpoint->empty() || *endpoint == kTopicsEndpoint) return false;
   Send(to, endpoint, ErrorMessage(to, id, std::move(body)), IgnoreResult);
   return true;
 }
@@ -120,6 +120,12 @@ absl::StatusOr<std::string> Callbacks::AnyEndpointOf(const std::string& particip
   return endpoint;
 }
 
+bool Callbacks::HasAccountsModel() {
+  const auto is_it = [](const auto& model) { return model.name == Accounts::kName && model.caught_up; };
+  if (!has_accounts_model_ && std::ranges::any_of(engine_.models().Status(), is_it)) has_accounts_model_ = true;
+  return has_accounts_model_;
+}
+
 absl::StatusOr<std::string> Callbacks::EndpointOf(const std::string& account) {
   if (!daybook::StreamId(Account::kCategory, account).IsValid()) return std::string();
   DAYBOOK_ASSIGN_OR_RETURN(const auto accounts, engine_.models().Model(Accounts::kName));
@@ -129,9 +135,14 @@ absl::StatusOr<std::string> Callbacks::EndpointOf(const std::string& account) {
     const auto cached = endpoints_.find(account);
     if (cached != endpoints_.end() && endpoints_change_ == change) return cached->second;
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const auto found, FindAccount(engine_, account));
-  if (found.opened().suspended()) return std::string();
-  if (found.version() == 0) return found.opened().endpoint();  // from the log, which the change number does not cover
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> row, accounts.Get(account));
+  v1::AccountState found;
+  // The read model is quicker, but it may be behind. So only the log can show that there is no open account.
+  if (!row || !HasAccountsModel() || !found.ParseFromString(*row) || !found.has_opened() ||
+      found.opened().suspended()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto loaded, engine_.executor<Account>().Load(account));
+    return loaded.state.opened().suspended() ? std::string() : loaded.state.opened().endpoint();
+  }
   const absl::MutexLock lock(&mu_);
   if (std::exchange(endpoints_change_, change) != change) endpoints_.clear();
   return endpoints_[account] = found.opened().endpoint();
@@ -140,6 +151,7 @@ absl::StatusOr<std::string> Callbacks::EndpointOf(const std::string& account) {
 void Callbacks::Send(const Participant& to, const absl::StatusOr<std::string>& endpoint, http::ClientRequest request,
                      Done done) {
   if (!endpoint.ok()) return done(endpoint.status());
+  if (*endpoint == kTopicsEndpoint) return done(v1::Told());
   v1::Told told;
   told.set_is_unknown(endpoint->empty());
   if (told.is_unknown()) return done(told);

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_TRANSFERS_CALLBACKS_H_
 #define DAYBOOK_TRANSFERS_CALLBACKS_H_
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -27,6 +28,9 @@ class Callbacks {
   // Ends all calls. The processes make them again after the next start.
   void Stop() { clients_.Stop(); }
 
+  // Returns whether a party of the transfer gets its results from the adapter's topic, and no callbacks.
+  bool UsesTopics(const Participant& party, const v1::TransferState& transfer);
+
   // These three make one attempt, because a participant that gets no callback repeats its request.
 
   // Sends the state of a transfer to its payer or payee.
@@ -44,6 +48,8 @@ class Callbacks {
   void Carry(std::string_view whom, const std::string& id, bool is_request, Done done);
   // For a payee that was suspended before it could be asked. Unlike Clearing, an outbox does not react to responses.
   void AbortUnpayable(const std::string& id, Done done);
+  // A read model that is being rebuilt shows old endpoints.
+  bool HasAccountsModel();
   // "" = the account is not open, or it is suspended.
   absl::StatusOr<std::string> EndpointOf(const std::string& account);
   // Prefers the account in the currency of the transfer `id`. "" = the participant has no open account.
@@ -52,6 +58,7 @@ class Callbacks {
             Done done);
 
   daybook::app::Engine& engine_;
+  std::atomic<bool> has_accounts_model_ = false;
   absl::Mutex mu_;
   // The endpoints of open accounts, valid while the read model has this change number.
   daybook::StringMap<std::string> endpoints_ ABSL_GUARDED_BY(mu_);

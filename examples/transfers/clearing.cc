@@ -7,6 +7,7 @@
 #include <string>
 
 #include "daybook/core/stream_id.h"
+#include "transfers/account.h"
 
 namespace transfers {
 
@@ -19,6 +20,9 @@ using v1::Error;
 namespace {
 
 constexpr std::string_view kExpiry = "expiry";
+// While the payer's account gathers its headroom, Reserve is repeated after 10 ms, 20 ms, …, 1.28 s, 1.28 s, ….
+constexpr std::string_view kReserveAgain = "reserve again";
+constexpr std::uint32_t kReserveDoublingsMax = 7;
 // A handler without a retry policy, such as that of an older instance, reports each failure. The participant is then
 // called again after 0.1 s, 0.2 s, …, 51 s, 51 s, ….
 constexpr std::uint32_t kDoublingsMax = 9;
@@ -34,11 +38,28 @@ void Abort(v1::Abort::Cause cause, Error::Code code, Reaction& out) {
 
 // Sends an account Reserve, Release or Credit.
 template <class Command>
-void Book(const std::string& account, const v1::ClearingState& state, Reaction& out) {
-  Command command;
+void Book(const std::string& account, const v1::ClearingState& state, Reaction& out, Command command = {}) {
   command.set_transfer_id(out.process_key());
   command.set_amount(state.amount());
   out.Send(StreamId("account", account), command);
+}
+
+void Reserve(const v1::ClearingState& state, Reaction& out) {
+  v1::Reserve reserve;
+  if (state.has_payer_share_round()) reserve.set_share_round(state.payer_share_round());
+  reserve.set_gathered_round(state.gathered_round());
+  Book(state.payer_account(), state, out, reserve);
+}
+
+void Gather(std::uint64_t round, v1::ClearingState& state, Reaction& out) {
+  if (state.has_expired()) return;
+  v1::Gather gather;
+  gather.set_round(round);
+  out.Send(StreamId("account", state.payer_account()), gather);
+  out.SetDeadline(kReserveAgain,
+                  std::chrono::milliseconds(10 << std::min(state.reserve_retries(), kReserveDoublingsMax)));
+  state.set_gathered_round(round);
+  state.set_reserve_retries(state.reserve_retries() + 1);
 }
 
 v1::ClearingState::Call& CallTo(std::string_view whom, v1::ClearingState& state) {
@@ -83,7 +104,9 @@ void Clearing::React(State& state, const Recorded<v1::Prepared>& recorded, React
   state.set_payer_account(terms.payer() + "." + terms.currency());
   state.set_payee_account(terms.payee() + "." + terms.currency());
   state.set_amount(terms.amount());
-  Book<v1::Reserve>(state.payer_account(), state, out);
+  if (recorded.event.has_payer_share_round()) state.set_payer_share_round(recorded.event.payer_share_round());
+  if (recorded.event.has_payee_share_round()) state.set_payee_share_round(recorded.event.payee_share_round());
+  Reserve(state, out);
   const std::int64_t left = terms.expires_at_us() - recorded.metadata.recorded_at.micros();
   out.SetDeadline(kExpiry, std::chrono::microseconds(std::max<std::int64_t>(left, 0)));
 }
@@ -92,7 +115,9 @@ void Clearing::React(State& state, const daybook::CommandDone& done, Reaction& o
   if (done.Is<v1::Reserve>()) {
     state.set_is_reserved(true);
     // A reserved transfer can be fulfilled at once, even before the payee is asked.
-    out.Send(StreamId("account", state.payee_account()), v1::CheckPayee());
+    v1::CheckPayee check;
+    if (state.has_payee_share_round()) check.set_share_round(state.payee_share_round());
+    out.Send(StreamId("account", state.payee_account()), check);
   } else if (done.Is<v1::CheckPayee>()) {
     out.Send(TransferOf(out), v1::ConfirmReservation());
   } else if (done.Is<v1::ConfirmReservation>()) {
@@ -101,9 +126,10 @@ void Clearing::React(State& state, const daybook::CommandDone& done, Reaction& o
   }
 }
 
-void Clearing::React(State&, const daybook::CommandRefused& refused, Reaction& out) {
+void Clearing::React(State& state, const daybook::CommandRefused& refused, Reaction& out) {
   if (refused.Is<v1::CheckPayee>()) return Abort(v1::Abort::CAUSE_REFUSED, Error::PAYEE_UNKNOWN, out);
   if (!refused.Is<v1::Reserve>()) return;  // it has expired meanwhile
+  if (const auto round = RoundToGather(refused.rejection)) return Gather(*round, state, out);
   Error::Code code = Error::INTERNAL_ERROR;
   Error::Code_Parse(refused.rejection.reason, &code);
   Abort(v1::Abort::CAUSE_REFUSED, code, out);
@@ -124,7 +150,11 @@ void Clearing::React(State& state, const Recorded<v1::Aborted>& recorded, Reacti
 }
 
 void Clearing::React(State& state, const daybook::DeadlineReached& deadline, Reaction& out) {
+  if (deadline.name == kReserveAgain) return Reserve(state, out);
   if (deadline.name != kExpiry) return Call(deadline.name, state, out);
+  // No Reserve may follow the Abort, because nothing would release its money.
+  state.set_has_expired(true);
+  if (state.reserve_retries() > 0) out.CancelDeadline(kReserveAgain);
   Abort(v1::Abort::CAUSE_EXPIRY, Error::TRANSFER_EXPIRED, out);
 }
 

@@ -29,16 +29,12 @@ std::string PathOf(std::string_view id) { return absl::StrCat("/transfers/", ToA
 
 // `forwarded` has the sender's headers, one per line. Mandatory headers that it lacks are added.
 http::ClientRequest MessageTo(const Participant& to, http::Method method, std::string target, std::string body,
-                              const std::string& forwarded = "") {
+                              std::string_view forwarded = "") {
   http::ClientRequest request;
   request.method = method;
   request.target = std::move(target);
   request.body = std::move(body);
-  request.headers.reserve(kMandatoryHeaders);
-  for (const absl::string_view line : absl::StrSplit(forwarded, '\n', absl::SkipEmpty())) {
-    std::pair<std::string, std::string> header = absl::StrSplit(line, absl::MaxSplits(": ", 1));
-    request.headers.push_back(std::move(header));
-  }
+  request.headers = HeadersIn(forwarded);
   const auto add = [&request](const char* name, std::string value) {
     if (!http::FindHeader(request.headers, name)) request.headers.emplace_back(name, std::move(value));
   };
@@ -82,14 +78,37 @@ std::string ResultBody(const TransferState& transfer) {
 
 }  // namespace
 
-std::string ErrorBody(Error::Code code, std::string_view description) {
+std::string_view ShortDescription(std::string_view description) {
   description = description.substr(0, kDescriptionBytesMax);
   while (!daybook::IsValidUtf8(description)) description.remove_suffix(1);
+  return description;
+}
+
+std::string ErrorBody(Error::Code code, std::string_view description) {
   // The key of each extension is a major version that is supported, and the value is a minor version.
   const char* const versions = R"(,"extensionList":{"extension":[{"key":"1","value":"0"},{"key":"1","value":"1"}]})";
   return absl::StrCat(R"({"errorInformation":{"errorCode":")", absl::Dec(static_cast<int>(code), absl::kZeroPad4),
-                      R"(","errorDescription":)", QuotedJson(description),
+                      R"(","errorDescription":)", QuotedJson(ShortDescription(description)),
                       code == Error::UNACCEPTABLE_VERSION ? versions : "", "}}");
+}
+
+Content ResultOf(const TransferState& transfer) {
+  // The payee's message is forwarded only if it gives the true state. It does not if it says RESERVED, and release
+  // 0.2.0, which stored no headers, committed transfers whatever state the message gave.
+  const bool is_true = transfer.phase() == TransferState::ABORTED
+                           ? !transfer.answer().empty()
+                           : !transfer.answer_headers().empty() && !transfer.is_notification_requested();
+  return is_true ? Content{transfer.answer(), transfer.answer_headers()} : Content{ResultBody(transfer)};
+}
+
+http::HeaderList HeadersIn(std::string_view lines) {
+  http::HeaderList headers;
+  headers.reserve(kMandatoryHeaders);
+  for (const absl::string_view line : absl::StrSplit(ToAbsl(lines), '\n', absl::SkipEmpty())) {
+    std::pair<std::string, std::string> header = absl::StrSplit(line, absl::MaxSplits(": ", 1));
+    headers.push_back(std::move(header));
+  }
+  return headers;
 }
 
 http::ClientRequest RequestMessage(const TransferState& transfer) {
@@ -100,14 +119,9 @@ http::ClientRequest RequestMessage(const TransferState& transfer) {
 }
 
 http::ClientRequest ResultMessage(const Participant& to, std::string_view id, const TransferState& transfer) {
-  const bool is_aborted = transfer.phase() == TransferState::ABORTED;
-  // The payee's message is forwarded only if it gives the true state. It does not if it says RESERVED, and release
-  // 0.2.0, which stored no headers, committed transfers whatever state the message gave.
-  const bool is_true = is_aborted ? !transfer.answer().empty()
-                                  : !transfer.answer_headers().empty() && !transfer.is_notification_requested();
-  const bool is_forwarded = is_true && to.name == transfer.terms().payer();
-  return MessageTo(to, http::Method::kPut, PathOf(id) + (is_aborted ? "/error" : ""),
-                   is_true ? transfer.answer() : ResultBody(transfer), is_forwarded ? transfer.answer_headers() : "");
+  Content result = ResultOf(transfer);
+  return MessageTo(to, http::Method::kPut, PathOf(id) + (transfer.phase() == TransferState::ABORTED ? "/error" : ""),
+                   std::move(result.body), to.name == transfer.terms().payer() ? result.headers : "");
 }
 
 http::ClientRequest NotificationMessage(std::string_view id, const TransferState& transfer) {

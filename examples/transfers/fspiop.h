@@ -20,8 +20,20 @@ struct Participant {
   std::string version;  // of the API, as negotiated; "" = the latest
 };
 
-// The body of an error. The description is cut to the length that the API allows.
+// Cuts the description of an error to valid UTF-8 of the length that the API allows.
+std::string_view ShortDescription(std::string_view description);
+// The body of an error, with the short description.
 std::string ErrorBody(v1::Error::Code code, std::string_view description);
+
+// A message's body, with the stored headers of the participant that wrote it. The switch's own messages have none.
+struct Content {
+  std::string body;
+  std::string_view headers = {};
+};
+// Returns what the payer is told about the state of a transfer.
+Content ResultOf(const v1::TransferState& transfer);
+// Parses stored headers.
+daybook::http::HeaderList HeadersIn(std::string_view lines);
 
 // POST /transfers to the payee.
 daybook::http::ClientRequest RequestMessage(const v1::TransferState& transfer);

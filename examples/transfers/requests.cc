@@ -90,24 +90,28 @@ std::string NegotiateVersion(const std::string& accept) {
 
 }  // namespace
 
-RequestReader::RequestReader(const http::Request& request) : request_(request), headers_(request.headers()) {
+RequestReader::RequestReader(const http::Request& request)
+    : RequestReader(RequestView{request.method(),
+                                request.method() == http::Method::kPost ? "" : request.PathParam("id"),
+                                request.headers(), request.body()}) {}
+
+RequestReader::RequestReader(RequestView request) : request_(std::move(request)), id_(request_.id) {
   // A body that has no FSPIOP media type is read as the latest version. A callback (PUT) has no Accept.
   const std::string type = HeaderOf("Content-Type");
   sender_.version = NegotiateVersion(absl::StartsWithIgnoreCase(type, kFspiopTypes) ? type : "");
-  if (!sender_.version.empty() && request.method() != http::Method::kPut) {
+  if (!sender_.version.empty() && request_.method != http::Method::kPut) {
     sender_.version = NegotiateVersion(HeaderOf("Accept"));
   }
   sender_.name = HeaderOf("FSPIOP-Source");
   Require(sender_.name, "FSPIOP-Source");
-  if (request.method() == http::Method::kPost) return;
-  id_ = request.PathParam("id");
   Check(IsId(id_), "The id", kNotAnId);
 }
 
 v1::Prepare RequestReader::ReadPrepare() {
   v1::Prepare command;
   v1::TransferRequest body;
-  if (!ReadBody(request_.body(), body, violations_)) return command;
+  if (!ReadBody(request_.body, body, violations_)) return command;
+  Check(id_.empty() || id_ == body.transfer_id(), "/transferId", "is not the record's key");
   id_ = body.transfer_id();
   const std::int64_t amount = ParseAmount(body.amount().amount()).value_or(0);
   const absl::StatusOr<daybook::Timestamp> expiration = daybook::ParseTimestamp(body.expiration());
@@ -134,17 +138,18 @@ v1::Prepare RequestReader::ReadPrepare() {
   terms.set_amount(amount);
   terms.set_condition(body.condition());
   terms.set_expires_at_us(expiration.value_or(daybook::Timestamp()).micros());
-  command.set_request(std::string(request_.body()));
+  command.set_request(std::string(request_.body));
   command.set_headers(ForwardedHeaders());
   command.set_fspiop_version(sender_.version);
   command.set_attachments_hash(AttachmentsHashOf(body));
   return command;
 }
 
-v1::Fulfil RequestReader::ReadFulfil() {
-  v1::Fulfil command;
+v1::PayeeCommand RequestReader::ReadFulfil() {
+  v1::PayeeCommand callback = NewCallback();
+  v1::Fulfil& command = *callback.mutable_fulfil();
   v1::TransferAnswer body;
-  if (!ReadBody(request_.body(), body, violations_)) return command;
+  if (!ReadBody(request_.body, body, violations_)) return callback;
   v1::TransferState::Phase reported = v1::TransferState::UNKNOWN;
   v1::TransferState::Phase_Parse(body.transfer_state(), &reported);
   Require(body.transfer_state(), "/transferState", reported != v1::TransferState::UNKNOWN,
@@ -157,15 +162,16 @@ v1::Fulfil RequestReader::ReadFulfil() {
   if (body.has_extension_list()) CheckExtensions(body.extension_list());
   command.set_reported(reported);
   command.set_fulfilment(body.fulfilment());
-  command.set_answer(std::string(request_.body()));
+  command.set_answer(std::string(request_.body));
   command.set_headers(ForwardedHeaders());
-  return command;
+  return callback;
 }
 
-v1::Abort RequestReader::ReadAbort() {
-  v1::Abort command;
+v1::PayeeCommand RequestReader::ReadAbort() {
+  v1::PayeeCommand callback = NewCallback();
+  v1::Abort& command = *callback.mutable_rejection();
   v1::ErrorAnswer body;
-  if (!ReadBody(request_.body(), body, violations_)) return command;
+  if (!ReadBody(request_.body, body, violations_)) return callback;
   const v1::ErrorAnswer::Information& error = body.error_information();
   const std::string& code = error.error_code();
   Require(code, "/errorInformation/errorCode",
@@ -174,35 +180,47 @@ v1::Abort RequestReader::ReadAbort() {
   Require(error.error_description(), "/errorInformation/errorDescription");
   if (error.has_extension_list()) CheckExtensions(error.extension_list());
   command.set_cause(v1::Abort::CAUSE_REJECTED);
-  command.set_answer(std::string(request_.body()));
+  command.set_answer(std::string(request_.body));
   command.set_headers(ForwardedHeaders());
-  return command;
+  return callback;
 }
 
-std::optional<http::Response> RequestReader::Refusal() const {
+std::optional<v1::Fault> RequestReader::Fault() const {
+  v1::Fault fault;
   if (sender_.version.empty()) {
-    return http::Response(http::StatusCode::kNotAcceptable, http::kJson,
-                          ErrorBody(Error::UNACCEPTABLE_VERSION,
-                                    "Accept and Content-Type must name version 1.0 or 1.1 of the transfers resource."));
+    fault.set_code(Error::UNACCEPTABLE_VERSION);
+    fault.set_description("Accept and Content-Type must name version 1.0 or 1.1 of the transfers resource.");
+    return fault;
   }
   if (violations_.empty()) return std::nullopt;
   const auto describe = [](std::string* out, const Violation& one) {
     absl::StrAppend(out, one.pointer, " ", one.detail);
   };
-  const Error::Code code = violations_.front().code == "REQUIRED" ? Error::MISSING_ELEMENT : Error::MALFORMED;
-  return http::Response(http::StatusCode::kBadRequest, http::kJson,
-                        ErrorBody(code, absl::StrJoin(violations_, "; ", describe)));
+  fault.set_code(violations_.front().code == "REQUIRED" ? Error::MISSING_ELEMENT : Error::MALFORMED);
+  fault.set_description(absl::StrJoin(violations_, "; ", describe));
+  return fault;
 }
 
-std::string RequestReader::SignedDestination() const {
-  return request_.Header("FSPIOP-Signature") ? HeaderOf("FSPIOP-Destination") : "";
+v1::PayeeCommand RequestReader::NewCallback() const {
+  v1::PayeeCommand callback;
+  callback.set_source(sender_.name);
+  callback.set_signed_destination(SignedDestination());
+  return callback;
 }
+
+bool RequestReader::IsSigned() const {
+  return std::ranges::any_of(request_.headers, [](const auto& header) {
+    return absl::EqualsIgnoreCase(ToAbsl(header.first), "FSPIOP-Signature");
+  });
+}
+
+std::string RequestReader::SignedDestination() const { return IsSigned() ? HeaderOf("FSPIOP-Destination") : ""; }
 
 // A repeated header is read as one list, so that the switch validates exactly what it forwards.
 std::string RequestReader::HeaderOf(std::string_view name) const {
   std::string list;
   const char* separator = "";
-  for (const auto& [header, value] : headers_) {
+  for (const auto& [header, value] : request_.headers) {
     if (header.size() != name.size() || !absl::EqualsIgnoreCase(ToAbsl(header), ToAbsl(name))) continue;
     list.append(std::exchange(separator, ", ")).append(value);
   }
@@ -240,13 +258,13 @@ std::string RequestReader::ForwardedHeaders() {
                                  "FSPIOP-Encryption", "X-Forwarded-For", "traceparent", "tracestate"}) {
     forward(name);
   }
-  if (request_.Header("FSPIOP-Signature")) {  // it may cover these headers; without one, the switch sets them
+  if (IsSigned()) {  // it may cover these headers; without one, the switch sets them
     forward("FSPIOP-Destination");
     forward("Content-Type");
-  } else if (request_.method() == http::Method::kPost) {
+  } else if (request_.method == http::Method::kPost) {
     forward("Content-Type", kMediaType);
   }
-  if (request_.method() == http::Method::kPost) forward("Accept", kMediaType);
+  if (request_.method == http::Method::kPost) forward("Accept", kMediaType);
   return lines;
 }
 

@@ -12,6 +12,7 @@
 #include "daybook/base/strings.h"
 #include "transfers/account.h"
 #include "transfers/money.h"
+#include "transfers/share.h"
 
 namespace transfers {
 
@@ -87,9 +88,28 @@ Prepared PreparedOf(const v1::Prepare& command) {
   return prepared;
 }
 
-Transfer::Decision PrepareAtomically(const v1::Prepare& command, const Context& context) {
+v1::PreparedAtomically AtomicallyPrepared(const v1::Prepare& command) {
   auto event = PreparedOf<v1::PreparedAtomically>(command);
   event.set_attachments_hash(command.attachments_hash());
+  return event;
+}
+
+// Only an account itself can refuse a transfer. So Clearing takes over if a share cannot book it.
+Transfer::Decision PrepareOnShares(const v1::Prepare& command, const Context& context) {
+  const v1::Terms& terms = command.terms();
+  const std::string payer = ShareOf(AccountOf(terms.payer(), terms), context.partition);
+  const v1::ShareState& payee = context.Read<Share>(ShareOf(AccountOf(terms.payee(), terms), context.partition));
+  if (payee.is_payable() && !context.Try<Share>(payer, BookingOf<v1::Reserve>(terms, context)))
+    return Emit(AtomicallyPrepared(command), v1::FundsReserved());
+  auto event = PreparedOf<v1::Prepared>(command);
+  const v1::ShareState& paying = context.Read<Share>(payer);
+  if (!CanReserve(paying, terms.amount())) event.set_payer_share_round(paying.round());
+  if (!payee.is_payable()) event.set_payee_share_round(payee.round());
+  return Emit(std::move(event));
+}
+
+Transfer::Decision PrepareOnAccounts(const v1::Prepare& command, const Context& context) {
+  v1::PreparedAtomically event = AtomicallyPrepared(command);
   const std::optional<Reject> refusal = ReserveFunds(command.terms(), context);
   if (!refusal) return Emit(std::move(event), v1::FundsReserved());
   Error::Code code = Error::INTERNAL_ERROR;
@@ -105,8 +125,12 @@ Transfer::Decision EndWith(End event, const std::string& participant, const v1::
                            const Context& context) {
   if (!state.is_atomic()) return Emit(std::move(event));
   const v1::Terms& terms = state.terms();
-  if (const auto refusal = context.Try<Account>(AccountOf(participant, terms), BookingOf<Booking>(terms, context)))
-    return *refusal;
+  const std::string account = AccountOf(participant, terms);
+  const auto booking = BookingOf<Booking>(terms, context);
+  const std::optional<Reject> refusal = context.partitions == 1
+                                            ? context.Try<Account>(account, booking)
+                                            : context.Try<Share>(ShareOf(account, context.partition), booking);
+  if (refusal) return *refusal;
   event.set_is_atomic(true);
   return Emit(std::move(event));
 }
@@ -133,6 +157,12 @@ void Complete(v1::TransferState& state, const End& event, std::int64_t at_us) {
 
 }  // namespace
 
+Error::Code CodeOf(const Reject& rejection) {
+  Error::Code code = Error::NOT_VALID;
+  Error::Code_Parse(rejection.reason, &code);
+  return code;
+}
+
 std::string AttachmentsHashOf(const v1::TransferRequest& body) {
   std::string hash;
   daybook::AppendBigEndian64(
@@ -152,8 +182,11 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::Prepare& comma
   if (command.terms().expires_at_us() <= context.now.micros()) {
     return Refused(Code::kInvalidArgument, Error::NOT_VALID, "The transfer has expired already.");
   }
-  if (command.is_atomic()) return PrepareAtomically(command, context);
-  return Emit(PreparedOf<v1::Prepared>(command));
+  const v1::Terms& terms = command.terms();
+  if (!command.is_atomic() || !CanHaveShares(AccountOf(terms.payer(), terms)) ||
+      !CanHaveShares(AccountOf(terms.payee(), terms)))
+    return Emit(PreparedOf<v1::Prepared>(command));
+  return context.partitions == 1 ? PrepareOnAccounts(command, context) : PrepareOnShares(command, context);
 }
 
 Transfer::Decision Transfer::Decide(const State& state, const v1::ConfirmReservation&, const Context&) {
@@ -218,6 +251,24 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::PayeeCommand& 
   if (const std::optional<Reject> refusal = CheckParties(state, command)) return *refusal;
   return command.has_rejection() ? Decide(state, command.rejection(), context)
                                  : Decide(state, command.fulfil(), context);
+}
+
+Transfer::Decision Transfer::Decide(const State& state, const v1::AdapterCommand& command, const Context& context) {
+  v1::CommandIgnored ignored;
+  if (command.has_fault()) {
+    *ignored.mutable_fault() = command.fault();
+  } else {
+    Decision decision =
+        command.has_prepare() ? Decide(state, command.prepare(), context) : Decide(state, command.callback(), context);
+    if (decision.emits()) return decision;
+    if (decision.rejected()) {
+      ignored.mutable_fault()->set_code(CodeOf(decision.rejection()));
+      ignored.mutable_fault()->set_description(decision.rejection().message);
+    }
+  }
+  ignored.set_id(command.id());
+  ignored.set_sender(command.sender());
+  return Emit(std::move(ignored));
 }
 
 void Transfer::Evolve(State& state, const v1::Prepared& event) { Receive(state, event); }

@@ -1,6 +1,7 @@
 #include "transfers/tests/banks.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -70,6 +71,7 @@ struct Banks::Errand {
 Banks::Banks(BankOptions options)
     : options_(std::move(options)),
       seen_(options_.transfers),
+      debts_(options_.mix.banks),
       payers_(ClientsOf(options_.services)),
       payees_(ClientsOf(options_.services)),
       later_(std::make_unique<Later>(kPause)) {
@@ -89,7 +91,9 @@ void Banks::Serve() {
       .Add(Method::kPost, "/transfers",
            [this](const http::Request& request, http::Responder responder) {
              Take(IdInRequest(request.body()), std::move(responder), [this](std::size_t number) {
-               Note(number, [](Seen& seen) { seen.payee_was_asked = true; });
+               bool is_news = false;
+               Note(number, [&](Seen& seen) { is_news = !std::exchange(seen.payee_was_asked, true); });
+               if (is_news && options_.mix.is_rough) CheckCap(number);
                AnswerAsPayee(number);
              });
            })
@@ -113,8 +117,7 @@ void Banks::OpenAccounts() {
   absl::BlockingCounter open(static_cast<int>(options_.mix.banks));
   for (std::size_t bank = 0; bank < options_.mix.banks; ++bank) {
     const std::string limit = LimitOf(options_.mix, bank);
-    const std::string body =
-        absl::StrCat(R"({"net_debit_cap":")", limit, R"(","endpoint":"127.0.0.1:)", server_->port(), R"("})");
+    const std::string body = absl::StrCat(R"({"net_debit_cap":")", limit, R"(","endpoint":")", endpoint(), R"("})");
     payers_[0]->Send({.method = Method::kPut,
                       .target = absl::StrCat("/accounts/", BankName(bank), ".USD"),
                       .headers = {{"Content-Type", "application/json"}},
@@ -170,6 +173,27 @@ void Banks::HearNotification(const http::Request& request, http::Responder respo
       seen.payee_heard_abort |= Says(request, "ABORTED");
     });
   });
+}
+
+void Banks::ExpectCap(std::size_t bank, std::int64_t cap, std::size_t first) {
+  const absl::MutexLock lock(&mu_);
+  debts_.at(bank).caps[first] = cap;
+}
+
+// Called once for each reservation, before its payee responds.
+void Banks::CheckCap(std::size_t number) {
+  const Plan plan = PlanOf(options_.mix, number);
+  if (plan.answer != Plan::Payee::kFulfils) return;
+  std::int64_t excess = 0;
+  {
+    const absl::MutexLock lock(&mu_);
+    Debt& debt = debts_.at(plan.payer);
+    debt.least += plan.amount;
+    debts_.at(plan.payee).least -= plan.amount;
+    const auto later = debt.caps.upper_bound(number);
+    if (later != debt.caps.begin()) excess = debt.least - std::prev(later)->second;
+  }
+  Expect(excess <= 0, number, "it was reserved although its payer exceeds the cap by", absl::StrCat(excess));
 }
 
 void Banks::AnswerAsPayee(std::size_t number) {
@@ -289,6 +313,8 @@ bool Banks::AwaitOpen(std::size_t most, absl::Duration limit) const {
   absl::MutexLock lock(&mu_);
   return mu_.AwaitWithTimeout(absl::Condition(&is_reached), limit);
 }
+
+std::string Banks::endpoint() const { return absl::StrCat("127.0.0.1:", server_->port()); }
 
 std::size_t Banks::open() const {
   absl::MutexLock lock(&mu_);

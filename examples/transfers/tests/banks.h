@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -60,6 +61,10 @@ class Banks {
   bool AwaitOpen(std::size_t most, absl::Duration limit) const;
 
   std::size_t open() const;
+  std::string endpoint() const;
+
+  // Declares that the transfers from number `first` on are sent while this cap is in force for the bank.
+  void ExpectCap(std::size_t bank, std::int64_t cap, std::size_t first);
 
   // The transfers from number `first` to before number `end`, or to the last one.
   std::vector<Seen> transfers(std::size_t first = 0, std::size_t end = SIZE_MAX) const;
@@ -73,6 +78,11 @@ class Banks {
   // Called with the status and the body of an answer.
   using Answered = std::function<void(int status, const std::string& body)>;
   struct Errand;
+  // What a bank certainly owes: its reservations that will be fulfilled, less all fulfilments that it has sent.
+  struct Debt {
+    std::int64_t least = 0;
+    std::map<std::size_t, std::int64_t> caps;  // by the first transfer that they apply to
+  };
 
   void Serve();
   void OpenAccounts();
@@ -80,6 +90,7 @@ class Banks {
   void Take(std::string_view id, daybook::http::Responder responder, const std::function<void(std::size_t)>& work);
   void HearEnd(const daybook::http::Request& request, daybook::http::Responder responder, bool is_committed);
   void HearNotification(const daybook::http::Request& request, daybook::http::Responder responder);
+  void CheckCap(std::size_t number);
   void AnswerAsPayee(std::size_t number);
   void Fulfil(std::size_t number, const std::string& secret, const Answered& done);
   void SendRepeats(std::size_t number, const std::string& expiration);
@@ -98,6 +109,7 @@ class Banks {
   std::atomic<std::uint64_t> calls_{0};  // from the service
   mutable absl::Mutex mu_;
   std::vector<Seen> seen_ ABSL_GUARDED_BY(mu_);
+  std::vector<Debt> debts_ ABSL_GUARDED_BY(mu_);  // by bank
   std::size_t open_ ABSL_GUARDED_BY(mu_) = 0;
   std::vector<std::string> faults_ ABSL_GUARDED_BY(mu_);
   std::vector<std::unique_ptr<daybook::http::Client>> payers_;  // to each instance

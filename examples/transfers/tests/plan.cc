@@ -14,9 +14,6 @@ constexpr std::size_t kUsualCentsMax = 10'000;
 constexpr std::int64_t kRoughAmountMax = 500'000;
 constexpr std::int64_t kBeyondEachLimit = 99'999'999'999'999;
 
-// Some banks can owe little when much goes wrong.
-bool HasLowLimit(const Mix& mix, std::size_t bank) { return mix.is_rough && bank % 2 == 1; }
-
 }  // namespace
 
 Plan PlanOf(const Mix& mix, std::size_t number) {
@@ -57,6 +54,8 @@ Plan PlanOf(const Mix& mix, std::size_t number) {
 }
 
 std::string BankName(std::size_t bank) { return absl::StrCat("bank", bank); }
+
+bool HasLowLimit(const Mix& mix, std::size_t bank) { return mix.is_rough && bank % 2 == 1; }
 
 std::string LimitOf(const Mix& mix, std::size_t bank) { return HasLowLimit(mix, bank) ? "500.00" : "9000000000.00"; }
 

@@ -36,6 +36,8 @@ Plan PlanOf(const Mix& mix, std::size_t number);
 
 // "bank0"; its account is "bank0.USD".
 std::string BankName(std::size_t bank);
+// Some banks can owe little when much goes wrong.
+bool HasLowLimit(const Mix& mix, std::size_t bank);
 // The most that it can owe, as the API takes it.
 std::string LimitOf(const Mix& mix, std::size_t bank);
 // Whether the payer's limit may stop the transfer.

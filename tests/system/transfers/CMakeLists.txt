@@ -8,13 +8,17 @@ if(TARGET transfers_banks)
                    $<TARGET_FILE:transfers_witness> --transfers=1500 --kills=4)
   add_test(NAME TransfersTest.KillsLoseNoMoneyInSeveralPartitions
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/kill_test.py $<TARGET_FILE:transfers>
-                   $<TARGET_FILE:transfers_witness> --transfers=600 --kills=1 --partitions=3)
+                   $<TARGET_FILE:transfers_witness> --transfers=900 --kills=3 --partitions=3)
   set_tests_properties(TransfersTest.KillsUnderLoadLoseNoMoney TransfersTest.KillsLoseNoMoneyInSeveralPartitions
                        PROPERTIES TIMEOUT 300 LABELS "system;slow" COST 100)
 
   add_test(NAME TransfersTest.ParticipantsAreIsolated
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/isolation_test.py $<TARGET_FILE:transfers>)
   set_tests_properties(TransfersTest.ParticipantsAreIsolated PROPERTIES TIMEOUT 300 LABELS "system;slow")
+
+  add_test(NAME transfers.adapter
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/adapter_test.py $<TARGET_FILE:transfers>)
+  set_tests_properties(transfers.adapter PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
 
   if(TARGET PostgreSQL::PostgreSQL)
     set(programs $<TARGET_FILE:transfers> $<TARGET_FILE:transfers_witness>)

@@ -44,7 +44,7 @@ def run(given: argparse.Namespace, directory: str) -> list[str]:
     port = free_ports(1)[0]
     flags = (f"--http_address=127.0.0.1:{port}", f"--partitions={given.partitions}")
     shares = itertools.cycle(given.inline_shares.split(","))
-    modes = itertools.cycle(given.modes if given.partitions == 1 else ["clearing"])
+    modes = itertools.cycle(given.modes)
 
     def start() -> Service:
         return Service(given.service, f"{directory}/data", *flags, f"--process_inline_share={next(shares)}",
@@ -89,7 +89,7 @@ def main() -> int:
     parser.add_argument("--inline-shares", default="1,0.5,0", help="--process_inline_share of each start, in turn")
     parser.add_argument("--modes", nargs="+", choices=("atomic", "clearing"),
                         default=["atomic", "atomic", "clearing", "clearing"],
-                        help="how each start books new transfers, in turn; several partitions always use clearing")
+                        help="how each start books new transfers, in turn")
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 31))
     given = parser.parse_args()
     print(f"seed {given.seed}", flush=True)

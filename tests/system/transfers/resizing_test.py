@@ -2,7 +2,9 @@
 """Money is conserved while a cluster with --copies=2 changes its size, on a real broker and PostgreSQL.
 
 instances   grows from three to six instances and shrinks again, under load and with kills
-partitions  imports one partition into four while transfers are open
+partitions  imports into four partitions while transfers are open: from one that Clearing books, or from two with shares
+
+The cluster books its transfers atomically.
 """
 
 from __future__ import annotations
@@ -14,6 +16,7 @@ import random
 import signal
 import subprocess
 import sys
+from collections.abc import Sequence
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import scratch_folder
@@ -55,7 +58,7 @@ def change_instances(switch: Switch, given: argparse.Namespace) -> None:
         switch.await_commits(50)
 
 
-def try_import(switch: Switch) -> bool:
+def try_import(switch: Switch, source: Sequence[str]) -> bool:
     """Stops the single instance and imports it. Starts it again if a transfer has expired just before the stop."""
     wait_for(lambda: switch.values("process_inputs_waiting") == [0], "no input is pending")
     switch.stop(0)
@@ -63,7 +66,7 @@ def try_import(switch: Switch) -> bool:
             *switch.journal]
     done = subprocess.run(argv, capture_output=True, text=True, timeout=300, check=False)
     if "has not handled" in done.stderr:
-        switch.start_alone()
+        switch.start_alone(*source)
         return False
     assert done.returncode == 0 and "estimated_seconds" in done.stderr, done.stderr
     run_program(*argv)  # a repeated import finds the same bytes
@@ -83,10 +86,12 @@ def change_partitions(switch: Switch, database: Postgres, given: argparse.Namesp
         return open_transfers() >= 5
 
     account = json.dumps({"net_debit_cap": "1.00", "endpoint": "127.0.0.1:1"})
-    token = switch.start_alone().request("PUT", "/accounts/idle.USD", body=account)[1]["Consistency-Token"]
+    has_shares = given.source == "shares" if given.source else given.seed % 2 == 0
+    source = ("--partitions=2", "--atomic_transfers") if has_shares else ()
+    token = switch.start_alone(*source).request("PUT", "/accounts/idle.USD", body=account)[1]["Consistency-Token"]
     with switch.audited_load(given.witness, given.seed, 10 * given.rate) as banks:
         wait_for(freeze_with_open_transfers, "transfers are open")
-        wait_for(lambda: try_import(switch), "the import succeeds")
+        wait_for(lambda: try_import(switch, source), "the import succeeds")
         print(f"imported with {open_transfers()} open transfers", flush=True)
         switch.start(0, 1, 2)
         switch.await_balance()
@@ -104,6 +109,7 @@ def main() -> None:
     parser.add_argument("service")
     parser.add_argument("witness")
     parser.add_argument("change", choices=("instances", "partitions"))
+    parser.add_argument("--source", choices=("clearing", "shares"), help="of the import (default: chosen by the seed)")
     parser.add_argument("--rounds", type=int, default=1, help="of growing and shrinking")
     parser.add_argument("--rate", type=int, default=40, help="transfers per second")
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 31))

@@ -39,9 +39,9 @@ class Switch:
                 print(f"instance {number}:\n{''.join(lines[-20:])}")
             service.__exit__()
 
-    def start_alone(self) -> Service:
+    def start_alone(self, *flags: str) -> Service:
         self.running[0] = Service(self.program, self.folder / "alone", f"--http_address={HOST}:{self.ports[0]}",
-                                  "--process_inline_share=0.5", *self.flags)
+                                  "--process_inline_share=0.5", *self.flags, *flags)
         return self.running[0]
 
     def start(self, *numbers: int) -> None:
@@ -49,7 +49,7 @@ class Switch:
             self.running[number] = Service(
                 self.program, self.folder / str(number), f"--http_address={HOST}:{self.ports[number]}",
                 f"--cluster_address={HOST}:{self.ports[INSTANCES_MAX + number]}", *self.journal, f"--copies={COPIES}",
-                "--copies_move_after=3s", *self.flags, until=Service.SERVING)
+                "--copies_move_after=3s", "--atomic_transfers", *self.flags, until=Service.SERVING)
 
     def stop(self, number: int) -> None:
         assert self.running[number].stop(120) == 0

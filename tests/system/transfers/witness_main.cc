@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -11,7 +12,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -45,6 +45,9 @@ using v1::TransferState;
 
 constexpr absl::Duration kPatience = absl::Minutes(5);  // without the end of any transfer
 constexpr std::size_t kToldMax = 20;
+constexpr std::int64_t kTightCapDollars = 500;
+constexpr std::int64_t kLoweredCapDollars = 150;
+constexpr std::size_t kBeforeLoweringMax = 600;  // transfers
 
 // Shows every row of a list to `visit`. False: the service does not answer.
 template <class Row>
@@ -148,31 +151,28 @@ class Audit {
   std::vector<std::string> wrong_;
 };
 
-// Looks at the accounts again and again, until it is stopped. What it finds is read after that.
-class LimitWatch {
- public:
-  explicit LimitWatch(std::uint16_t port)
-      : thread_([this, port](const std::stop_token& stop) {
-          Client client(port);
-          while (!stop.stop_requested()) {
-            ReadAll<AccountState>(client, "/accounts", [this](const AccountState& row) {
-              if (row.position() > row.opened().net_debit_cap()) {
-                beyond_ = absl::StrCat(row.id(), " owed ", row.position(), ", more than it may");
-              }
-            });
-            daybook::testing::Eventually([&stop] { return stop.stop_requested(); }, absl::Milliseconds(50));
-          }
-        }) {}
-
-  std::string Stop() {
-    thread_ = {};
-    return beyond_;
+// Sets the caps of the banks that can owe little, and waits until they are in force. They apply from transfer `first` on.
+bool SetLowCaps(const Mix& mix, std::int64_t dollars, std::size_t first, Banks& banks) {
+  constexpr std::int64_t kDollar = 10'000;
+  for (std::size_t bank = 0; bank < mix.banks; ++bank) {
+    if (!HasLowLimit(mix, bank)) continue;
+    const std::string path = absl::StrCat("/accounts/", BankName(bank), ".USD");
+    const std::string body =
+        absl::StrCat(R"({"net_debit_cap":")", dollars, R"(","endpoint":")", banks.endpoint(), R"("})");
+    const auto is_in_force = [&] {
+      Client client(absl::GetFlag(FLAGS_port));
+      if (!client.Send("PUT", path, {{"Prefer", "wait=1"}}, body).ok()) return false;
+      const auto reply = client.Get(path);
+      AccountState row;
+      std::vector<daybook::Violation> malformed;
+      return reply.ok() && reply->status == 200 && daybook::app::ReadJson(reply->body, row, malformed) &&
+             row.opened().net_debit_cap() == dollars * kDollar && !row.shares().is_change_pending();
+    };
+    if (!daybook::testing::Eventually(is_in_force, kPatience)) return false;
+    banks.ExpectCap(bank, dollars * kDollar, first);
   }
-
- private:
-  std::string beyond_;
-  std::jthread thread_;
-};
+  return true;
+}
 
 // Returns false if no more transfers are to be sent.
 bool AwaitTurn() {
@@ -188,15 +188,15 @@ std::vector<std::string> Run() {
   std::vector<std::string> services = absl::GetFlag(FLAGS_other_services);
   services.push_back(absl::StrCat("127.0.0.1:", port));
   Banks banks({.services = services, .mix = mix, .transfers = count});
-  LimitWatch limits(port);
-  bool goes_on = true;
+  bool goes_on = SetLowCaps(mix, kTightCapDollars, 0, banks);
   for (std::size_t i = 0; i < count && goes_on && AwaitTurn(); ++i) {
     banks.Send(i, daybook::MonotonicNow());
     goes_on = banks.AwaitOpen(absl::GetFlag(FLAGS_open), kPatience);
+    if (goes_on && i == std::min(count / 2, kBeforeLoweringMax))
+      goes_on = SetLowCaps(mix, kLoweredCapDollars, i + 1, banks);
   }
   goes_on = goes_on && banks.AwaitOpen(0, kPatience);
   std::vector<std::string> wrong = banks.faults();
-  if (const std::string beyond = limits.Stop(); !beyond.empty()) wrong.push_back(beyond);
   if (!goes_on) wrong.push_back("transfers do not end, or their banks are not told");
   Client client(port, absl::Minutes(1));
   std::vector<std::string> found;

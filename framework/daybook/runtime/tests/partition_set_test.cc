@@ -42,6 +42,23 @@ struct Asking {
   static void Evolve(State&, const pb::Opened&) {}
 };
 
+struct Pinned : Account {
+  static constexpr std::string_view kCategory = "pinned";
+  static std::string PlacementOf(std::string_view key) {
+    return InPartition(PartitionId(static_cast<std::uint32_t>(std::stoul(std::string(key)))));
+  }
+};
+
+// Opens the pinned aggregate of its own partition, or with the owner "next", of the next partition.
+struct Drawing : Asking {
+  static constexpr std::string_view kCategory = "drawing";
+  static daybook::Decision<Event> Decide(const State&, const pb::Open& c, const Context& context) {
+    const std::size_t partition = (context.partition.value() + (c.owner() == "next" ? 1 : 0)) % context.partitions;
+    static_cast<void>(context.Try<Pinned>(std::to_string(partition), c));  // only the first is accepted
+    return Emit(pb::Opened());
+  }
+};
+
 class PartitionSetTest : public ::testing::TestWithParam<std::size_t> {
  protected:
   void SetUp() override {
@@ -193,6 +210,19 @@ TEST_P(PartitionSetTest, StreamsThatArePlacedTogetherFindEachOthersTags) {
   Executor<Asking> asking(*set_);
   const Outcome asked = asking.ExecuteAndWait("1", Open("ada"), {});
   EXPECT_NE(asked.status().message().find("Give asking a PlacementOf"), std::string::npos);
+}
+
+TEST_P(PartitionSetTest, ADecisionMayUseTheAggregatesThatArePinnedToItsPartition) {
+  Executor<Pinned> pinned(*set_);
+  Executor<Drawing> drawing(*set_);
+  for (int key = 0; key < 10; ++key) {
+    const Outcome drawn = drawing.ExecuteAndWait(absl::StrCat(key), Open("ada"), {});
+    ASSERT_TRUE(drawn.ok()) << drawn.status();
+    EXPECT_EQ(pinned.Load(absl::StrCat(drawn->partition.value()))->revision, Revision(1));
+  }
+  EXPECT_EQ(set_->PartitionOf(StreamId("pinned", "41")).value(),
+            PartitionId(static_cast<std::uint32_t>(41 % GetParam())));
+  EXPECT_EQ(ReasonOf(drawing.ExecuteAndWait("1", Open("next"), {}).status()), IsOne() ? "" : "ACROSS_PARTITIONS");
 }
 
 TEST_P(PartitionSetTest, WhatNeedsOneLogIsRefused) {

@@ -71,6 +71,7 @@ TEST_F(PartsTest, ThePartsPrecedeTheLeadAndShareItsOutcome) {
   EXPECT_EQ(outcome->position, Position(6));
   EXPECT_EQ(outcome->event_count, 1U);
   EXPECT_TRUE(Lead(Payment(4))->duplicate);
+  EXPECT_EQ(partition_->stats().events, 6U);
   EXPECT_EQ(std::pair(Balance("a"), Balance("b")), std::pair(std::int64_t{6}, std::int64_t{4}));
   const std::vector<LoggedEvent> log = ReadLog(*store_);
   ASSERT_EQ(log.size(), 6U);

@@ -1,0 +1,138 @@
+#include "transfers/adapter.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "daybook/app/extension.h"
+#include "daybook/base/config.h"
+#include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+#include "daybook/codec/message_codec.h"
+#include "daybook/http/server.h"
+#include "daybook/topics/kafka.h"
+#include "transfers/requests.h"
+#include "transfers/transfer.h"
+
+DAYBOOK_DECLARE_FLAG(bool, atomic_transfers);
+DAYBOOK_DECLARE_FLAG(bool, consume_commands);
+DAYBOOK_DECLARE_FLAG(bool, publish_events);
+DAYBOOK_DECLARE_FLAG(bool, queries_only);
+
+namespace transfers {
+namespace {
+
+namespace http = daybook::http;
+using daybook::FlagValue;
+using daybook::codec::TypeName;
+
+constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+constexpr std::size_t kActorBytesMax = 255;  // a longer sender has no account, and must still get its result
+
+v1::Fault Malformed(std::string description) {
+  v1::Fault fault;
+  fault.set_code(v1::Error::MALFORMED);
+  fault.set_description(std::move(description));
+  return fault;
+}
+
+// Applies the rules that the HTTP server enforces before a handler gets a request.
+std::optional<v1::Fault> CheckFraming(const RequestView& request) {
+  static const http::ServerOptions kLimits;
+  std::size_t header_bytes = 0;
+  for (const auto& [name, value] : request.headers) {
+    const auto is_control = [](char c) { return c != '\t' && absl::ascii_iscntrl(static_cast<unsigned char>(c)); };
+    if (std::ranges::any_of(value, is_control)) return Malformed("A header has a control character.");
+    header_bytes += name.size() + value.size();
+  }
+  if (header_bytes > kLimits.head_bytes_max) return Malformed("The headers are too large.");
+  if (request.body.size() > kLimits.body_bytes_max) return Malformed("The body is too large.");
+  return std::nullopt;
+}
+
+// `read` fills in the command for this type of message.
+template <class Message, class Read>
+absl::Status Translate(const daybook::bus::BusCommand& sent, http::Method method, v1::AdapterCommand& command,
+                       Read read) {
+  Message message;
+  DAYBOOK_RETURN_IF_ERROR(daybook::codec::ParseStrictly(sent.payload, message));
+  RequestView request = {method, sent.stream.key(), {}, message.body()};
+  if (request.body.starts_with(kByteOrderMark)) request.body.remove_prefix(kByteOrderMark.size());
+  for (const topics::v1::Header& header : message.headers()) {
+    request.headers.emplace_back(header.name(), daybook::ToStd(absl::StripAsciiWhitespace(header.value())));
+  }
+  std::optional<v1::Fault> fault = CheckFraming(request);
+  RequestReader reader(std::move(request));
+  command.set_sender(reader.sender().name);
+  if (!fault) {
+    read(reader);
+    fault = reader.Fault();
+  }
+  if (!fault) return absl::OkStatus();
+  command.mutable_fault()->set_code(fault->code());
+  command.mutable_fault()->set_description(std::string(ShortDescription(fault->description())));
+  return absl::OkStatus();
+}
+
+absl::Status Translate(const daybook::bus::BusCommand& sent, v1::AdapterCommand& command) {
+  if (sent.stream.category() != Transfer::kCategory)
+    return absl::InvalidArgumentError("this topic takes commands only for transfers. Set ce_subject to transfer/ID");
+  if (sent.type == TypeName<topics::v1::Prepare>()) {
+    return Translate<topics::v1::Prepare>(sent, http::Method::kPost, command, [&](RequestReader& reader) {
+      *command.mutable_prepare() = reader.ReadPrepare();
+      command.mutable_prepare()->set_is_atomic(FlagValue(FLAGS_atomic_transfers));
+    });
+  }
+  if (sent.type == TypeName<topics::v1::Fulfil>()) {
+    return Translate<topics::v1::Fulfil>(sent, http::Method::kPut, command, [&](RequestReader& reader) {
+      *command.mutable_callback() = reader.ReadFulfil();
+    });
+  }
+  if (sent.type == TypeName<topics::v1::Abort>()) {
+    return Translate<topics::v1::Abort>(sent, http::Method::kPut, command, [&](RequestReader& reader) {
+      *command.mutable_callback() = reader.ReadAbort();
+    });
+  }
+  return absl::InvalidArgumentError("ce_type must be transfers.topics.v1.Prepare, .Fulfil or .Abort");
+}
+
+class AdapterSettings final : public daybook::app::Extension {
+ public:
+  absl::Status ReadSettings(const daybook::app::Settings& /*settings*/) override {
+    if (FlagValue(FLAGS_queries_only))
+      return absl::InvalidArgumentError("this service cannot run with --queries_only, because its API needs the log");
+    if (!FlagValue(FLAGS_consume_commands) || FlagValue(FLAGS_publish_events)) return absl::OkStatus();
+    return absl::InvalidArgumentError("--consume_commands needs --publish_events, or the adapter would get no results");
+  }
+};
+
+}  // namespace
+
+void AddAdapterTopics(daybook::App& app) {
+  app.With(std::make_unique<AdapterSettings>());
+  app.With(daybook::topics::Kafka({.command_topics = {kCommandsTopic}, .decode = DecodeAdapterCommand}));
+}
+
+absl::StatusOr<daybook::bus::BusCommand> DecodeAdapterCommand(const daybook::bus::Record& record) {
+  DAYBOOK_ASSIGN_OR_RETURN(daybook::bus::BusCommand sent, daybook::bus::DecodeCommand(record));
+  v1::AdapterCommand command;
+  DAYBOOK_RETURN_IF_ERROR(Translate(sent, command));
+  // Without a command id, no stored outcome hides a duplicate from the transfer, which recognises and reports it.
+  command.set_id(std::exchange(sent.id, daybook::CommandId()).ToString());
+  sent.causation_id = command.id();
+  if (command.sender().size() <= kActorBytesMax) sent.actor = command.sender();
+  sent.type = TypeName<v1::AdapterCommand>();
+  sent.payload = command.SerializeAsString();
+  return sent;
+}
+
+absl::Status CheckResultsArePublished() {
+  if (FlagValue(FLAGS_publish_events)) return absl::OkStatus();
+  return absl::UnavailableError("the account's endpoint is kafka. Start with --publish_events, or change the endpoint");
+}
+
+}  // namespace transfers

@@ -119,9 +119,10 @@ endif()
 
 # For ./dev bench transfers: the load, the floor, and the service without HTTP. The service is the real one.
 if(TARGET transfers_banks)
-  add_executable(transfer_load transfers/main.cc)
-  target_link_libraries(transfer_load PRIVATE daybook_warnings transfers_banks absl::flags absl::flags_parse
-    absl::flags_usage absl::str_format)
+  add_executable(transfer_load transfers/kafka_banks.cc transfers/main.cc)
+  target_include_directories(transfer_load PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+  target_link_libraries(transfer_load PRIVATE daybook_warnings transfers_banks daybook::kafka absl::flags
+    absl::flags_parse absl::flags_usage absl::str_format)
   daybook_use_jemalloc(transfer_load)
   add_executable(transfer_relay floors/transfer_relay_main.cc)
   target_link_libraries(transfer_relay PRIVATE daybook_warnings transfers_service)

@@ -1,5 +1,6 @@
 """Creating, altering and deleting topics. Runs in the environment of stack/requirements.txt; others call change()."""
 
+import fnmatch
 import json
 import pathlib
 import subprocess
@@ -14,8 +15,8 @@ ANSWER_SECONDS = 60  # a busy machine may be slow
 
 
 def change(bootstrap, create=None, delete=(), configuration=None, replication=1, alter=()):
-    """create: {name: partitions}, kept if it exists. delete: names; returns when they are gone. alter: the names of
-    existing topics that get the configuration."""
+    """create: {name: partitions}, kept if it exists. delete: names, or patterns with *; returns when they are gone.
+    alter: the names of existing topics that get the configuration."""
     interpreter = python.environment("records", pathlib.Path(__file__).with_name("requirements.txt")) / "bin" / "python"
     order = json.dumps({"create": create or {}, "delete": list(delete), "configuration": configuration or {},
                         "replication": replication, "alter": list(alter)})
@@ -33,7 +34,9 @@ def main(bootstrap):
     # A cluster that has just started may have no controller yet. The client asks again by itself only after minutes.
     while client.list_topics(timeout=ANSWER_SECONDS).controller_id < 0:
         time.sleep(0.05)
-    deleted = client.delete_topics(order["delete"], operation_timeout=ANSWER_SECONDS) if order["delete"] else {}
+    names = [name for one in order["delete"] for name in
+             (fnmatch.filter(client.list_topics(timeout=ANSWER_SECONDS).topics, one) if "*" in one else [one])]
+    deleted = client.delete_topics(names, operation_timeout=ANSWER_SECONDS) if names else {}
     for name, future in deleted.items():
         finish(future, lambda name=name: client.delete_topics([name], operation_timeout=ANSWER_SECONDS)[name],
                done=KafkaError.UNKNOWN_TOPIC_OR_PART)

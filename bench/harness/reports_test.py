@@ -142,6 +142,12 @@ class TransfersTest(unittest.TestCase):
         self.assertIn("Profile A", Page(transfers.page_of(result)).seen)
         json.dumps(result)
 
+    def test_the_broker_replaces_the_relay_for_kafka(self):
+        rows = [{**self.measure(1_000), "relay_us": None, "broker_cpu_us": 55}]
+        result = {"machine": MACHINE, "seconds": 2, "kafka": True, **transfers.make(rows)}
+        self.assertRegex(transfers.text_of(result), r"0.0 % +700 +55 +300")
+        self.assertNotIn("relay", Page(transfers.page_of(result)).seen)
+
     def test_a_rate_that_no_step_passes_is_searched_below(self):
         slow = {1_000: {**self.measure(1_000), "slow": 0.5}, 5_000: self.measure(5_000)}
         self.assertEqual(steps.next_rate(slow), 500)
@@ -163,7 +169,8 @@ class LongRunTest(unittest.TestCase):
 
     def result(self, last_cpu_us=220, positions=None, **changes):
         intervals = [{"at_second": second, "per_second": 100, "open": 0, "told_slow": 0, "cpu_us": cpu_us,
-                      "load_cpu_us": 90, "others": 0, "threads_us": {"decider": cpu_us - 63, "sleeper": 0}}
+                      "load_cpu_us": 90, "broker_cpu_us": 45,
+                      "others": 0, "threads_us": {"decider": cpu_us - 63, "sleeper": 0}}
                      for second, cpu_us in ((60, 200), (120, last_cpu_us))]
         whole = {"per_second": 100, "slow": 0, "told_slow": 0.001, "p50_us": 4_000, "p99_us": 9_000, "faults": 0,
                  "committed": 12_000, "called_back": 12_000, "aborted": 0, "open": 0, "cpu_us": 210,
@@ -181,6 +188,13 @@ class LongRunTest(unittest.TestCase):
         self.assertIn("1.10 times the CPU time", seen)
         self.assertRegex(seen, r"decider\s*137\s*157")
         self.assertNotIn("sleeper", seen)
+
+    def test_a_kafka_run_reports_the_service_the_broker_and_the_banks(self):
+        result = {**self.result(broker_cpu_us=40, load_cpu_us=50), "kafka": True, "relay_us": [None, None]}
+        for text in long_run.text_of(result), Page(long_run.page_of(result)).seen:
+            self.assertIn("210 us of CPU time in the service, 40 in the broker and 50 in the banks", text)
+            self.assertRegex(text, r"220\s*45\s*90")
+        self.assertNotIn("broker", long_run.text_of(self.result()))
 
     def test_each_failure_misses_its_own_target(self):
         for changes, part in (({"last_cpu_us": 260}, "1.30 times"), ({"told_slow": 0.02}, "over 1 s"),

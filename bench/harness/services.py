@@ -26,8 +26,10 @@ def metric(port: int, name: str) -> float | None:
 class Services:
     """One instance with a log of its own, or several that share one. They begin without data, and end in a `with`."""
 
-    def __init__(self, program: pathlib.Path, scratch: pathlib.Path, brokers: Cluster | None, instances: int) -> None:
+    def __init__(self, program: pathlib.Path, scratch: pathlib.Path, brokers: Cluster | None, instances: int,
+                 settings: Sequence[str] = ()) -> None:
         self.scratch = scratch
+        self.settings = settings
         ports = free_ports(2 * instances)
         self.addresses = [f"{HOST}:{port}" for port in ports[:instances]]
         self.admin = ports[instances:]
@@ -41,7 +43,7 @@ class Services:
     def __enter__(self) -> Services:
         for number, (address, admin) in enumerate(zip(self.addresses, self.admin, strict=True)):
             argv = [self.program, f"--data_dir={self.scratch}/data-{number}", f"--http_address={address}",
-                    "--grpc_address=", f"--admin_address={HOST}:{admin}", *self.shared]
+                    "--grpc_address=", f"--admin_address={HOST}:{admin}", *self.shared, *self.settings]
             self.running.append(self.stack.enter_context(Worker(argv, self.scratch / f"service-{number}.log")))
         if not wait_until(lambda: all(map(self.is_ready, self.admin)), START_SECONDS):
             self.stack.close()

@@ -27,6 +27,8 @@
 #include "daybook/app/engine.h"
 #include "daybook/base/check.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/hash.h"
+#include "daybook/base/strings.h"
 #include "daybook/process/call.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/partition.h"
@@ -41,6 +43,8 @@
 #include "transfers/v1/transfers.pb.h"
 
 ABSL_FLAG(std::string, directory, "", "data directory; must be new or empty");
+ABSL_FLAG(bool, atomic, false, "book transfers as the service does with --atomic_transfers");
+ABSL_FLAG(std::size_t, log_partitions, 1, "number of partitions of the log");
 ABSL_FLAG(std::size_t, packet_characters, transfers::tests::Mix().packet_characters, "length of each ILP packet");
 
 namespace daybook::bench {
@@ -103,6 +107,8 @@ class InnerBanks {
     command.set_request(RequestBody(mix_, number, plan, FormatTimestamp(expiration)));
     command.set_headers(StoredHeaders(plan, banks::Party::kPayer));
     command.set_fspiop_version(transfers::kLatestVersion);
+    command.set_is_atomic(is_atomic_);
+    AppendBigEndian64(*command.mutable_attachments_hash(), Hash64(command.request()));
     {
       const absl::MutexLock lock(&mu_);
       open_.emplace(number, std::move(done));
@@ -140,20 +146,32 @@ class InnerBanks {
 
   app::Engine& engine_;
   const banks::Mix mix_;
+  const bool is_atomic_ = absl::GetFlag(FLAGS_atomic);
   std::atomic<std::uint64_t> fulfilled_{0};
   absl::Mutex mu_;
   std::unordered_map<std::size_t, std::function<void(bool ok)>> open_ ABSL_GUARDED_BY(mu_);
 };
 
+// Sums the batches and the events of all partitions.
+runtime::PartitionStats TotalsOf(const app::Engine& engine) {
+  runtime::PartitionStats totals;
+  for (const runtime::Partition* partition : engine.partitions()) {
+    const runtime::PartitionStats stats = partition->stats();
+    totals.batches += stats.batches;
+    totals.events += stats.events;
+  }
+  return totals;
+}
+
 // Returns the number of transfers, once the read models have caught up.
 std::uint64_t Measure(app::Engine& engine, InnerBanks& senders, std::uint64_t first, int in_flight, double seconds) {
-  const runtime::PartitionStats before = engine.partition().stats();
+  const runtime::PartitionStats before = TotalsOf(engine);
   const LoopResult result = RunClosedLoop(first, in_flight, absl::Seconds(seconds),
                                           [&](std::uint64_t i, auto done) { senders.Send(i, std::move(done)); });
   DAYBOOK_CHECK(senders.fulfilled() >= first + result.count, "transfers ended before their payees were asked");
   const absl::Status shown = engine.models().WaitUntil(engine.models().Names(), engine.LogEnds(), absl::Minutes(1));
   DAYBOOK_CHECK(shown.ok(), shown.ToString());
-  const runtime::PartitionStats after = engine.partition().stats();
+  const runtime::PartitionStats after = TotalsOf(engine);
   std::cout << absl::StrFormat(R"({"per_second":%.1f,"p50_us":%.0f,"p99_us":%.0f,"count":%d,"syncs":%d,"events":%d})",
                                result.per_second, result.p50_us, result.p99_us, result.count,
                                after.batches - before.batches, after.events - before.events)
@@ -164,6 +182,7 @@ std::uint64_t Measure(app::Engine& engine, InnerBanks& senders, std::uint64_t fi
 int Main() {
   app::EngineOptions options;
   options.data_dir = absl::GetFlag(FLAGS_directory);
+  options.partitions = absl::GetFlag(FLAGS_log_partitions);
   if (options.data_dir.empty()) {
     std::cerr << "transfer_engine: --directory is required\n";
     return 2;

@@ -17,6 +17,8 @@ from stack.base import ROOT, say
 MINUTES = 0.4
 ROUNDS = 3
 TRANSFERS_IN_FLIGHT = 512
+WARM_UP_IN_FLIGHT = 8
+WARM_UP_SECONDS = 0.3
 COMMANDS_IN_FLIGHT = 256  # as in the `commands` scenario of ./dev bench
 COMMANDS_MOST = 12  # the CPU time of a transfer, in hot commands
 SYNCS_MOST = 2.2  # of a lone transfer
@@ -38,7 +40,7 @@ class Metered:
         return {**told, "cpu_us": 1e6 * self.meter.lap() / told["count"]}
 
 
-def measure(build: pathlib.Path, minutes: float, flags: tuple[str, ...]) -> dict[str, Any]:
+def measure(build: pathlib.Path, minutes: float, flags: tuple[str, ...], warm_ups: int) -> dict[str, Any]:
     seconds = 60 * minutes / (ROUNDS * len(WORKS))
     rounds: dict[str, list[Told]] = {name: [] for name, _, _ in WORKS}
     with tempfile.TemporaryDirectory(prefix="bench-transfers-", dir=ROOT / "build") as folder:
@@ -49,6 +51,8 @@ def measure(build: pathlib.Path, minutes: float, flags: tuple[str, ...]) -> dict
 
         with start("command_side", "hot") as hot, start("transfer_engine", "transfers", *flags) as engine:
             commands, transfers = Metered(hot, "command"), Metered(engine, "transfer")
+            for _ in range(warm_ups):
+                transfers.ask(WARM_UP_IN_FLIGHT, WARM_UP_SECONDS)
             # The lone transfers come first, so that no compaction after the full load is charged to them.
             rounds["lone"] = [transfers.ask(1, seconds) for _ in range(ROUNDS)]
             for done in range(ROUNDS):

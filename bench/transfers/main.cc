@@ -2,6 +2,7 @@
 // ready. With the next line of its standard input, it measures. What it says are lines of JSON.
 #include <algorithm>
 #include <cmath>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <iostream>
@@ -16,10 +17,13 @@
 #include "absl/time/time.h"
 #include "daybook/base/check.h"
 #include "daybook/base/clock.h"
+#include "transfers/kafka_banks.h"
 #include "transfers/tests/banks.h"
 #include "transfers/tests/plan.h"
 
 ABSL_FLAG(std::vector<std::string>, services, {}, "host:port of each instance of the service");
+ABSL_FLAG(std::string, brokers, "", "send transfers through the service's topics on these brokers; empty = over HTTP");
+ABSL_FLAG(std::size_t, warm_ups, 1, "rounds of 500 transfers before the measurement");
 ABSL_FLAG(double, rate, 1000, "transfers per second");
 ABSL_FLAG(double, seconds, 10, "how long to send");
 ABSL_FLAG(bool, bursts, false, "send each second's transfers in one burst instead of evenly spaced");
@@ -31,11 +35,20 @@ ABSL_FLAG(int, progress_seconds, 0, "report the progress at this interval; 0 = n
 namespace daybook::bench {
 namespace {
 
-using transfers::tests::Banks;
 using transfers::tests::Mix;
 using transfers::tests::Seen;
 
-constexpr std::size_t kWarmUp = 500;
+// Banks that use HTTP or Kafka. transfers/tests/banks.h describes the methods.
+template <class T>
+concept Banks = requires(T& banks, std::size_t number, absl::Duration time) {
+  banks.Send(number, time);
+  { banks.AwaitOpen(number, time) } -> std::same_as<bool>;
+  { banks.open() } -> std::same_as<std::size_t>;
+  { banks.transfers(number, number) } -> std::same_as<std::vector<Seen>>;
+  { banks.faults() } -> std::same_as<std::vector<std::string>>;
+};
+
+constexpr std::size_t kWarmUp = 500;  // transfers in a round
 constexpr double kWarmUpRate = 500;
 constexpr double kTicksPerSecond = 1000;  // of evenly spaced transfers; waking for each one would cost too much
 constexpr double kBacklogSecondsMax = 30;
@@ -68,7 +81,7 @@ void SleepUntil(absl::Duration due) {
 }
 
 // Sends each transfer when it is due. It does not wait for answers.
-void Send(Banks& banks, const Schedule& schedule, std::size_t first, std::size_t end) {
+void Send(Banks auto& banks, const Schedule& schedule, std::size_t first, std::size_t end) {
   for (std::size_t number = first; number < end; ++number) {
     const absl::Duration due = schedule.DueOf(number);
     if (MonotonicNow() < due) SleepUntil(due);
@@ -80,7 +93,7 @@ bool IsAborted(const Seen& one) { return one.payer_heard_abort || (!one.is_accep
 
 // Reports progress after each interval. Returns the number after the last transfer that was sent, which is below `end`
 // if the service fell too far behind.
-std::size_t SendWithProgress(Banks& banks, const Schedule& schedule, std::size_t end, int interval_seconds) {
+std::size_t SendWithProgress(Banks auto& banks, const Schedule& schedule, std::size_t end, int interval_seconds) {
   std::size_t sent = schedule.first;
   std::size_t judged = sent;
   for (int second = 1; sent < end; ++second) {
@@ -106,7 +119,7 @@ std::size_t SendWithProgress(Banks& banks, const Schedule& schedule, std::size_t
 }
 
 // Waits for the open transfers for as long as some of them end.
-void Drain(const Banks& banks) {
+void Drain(const Banks auto& banks) {
   const absl::Duration limit = MonotonicNow() + kDrainMax;
   std::size_t open = banks.open();
   while (!banks.AwaitOpen(0, kPatience) && banks.open() < open && MonotonicNow() < limit) open = banks.open();
@@ -139,7 +152,7 @@ std::string Positions(const Mix& mix, const std::vector<Seen>& seen) {
   return members;
 }
 
-void Report(const Mix& mix, const Banks& banks, std::size_t end, absl::Duration began, double seconds) {
+void Report(const Mix& mix, const Banks auto& banks, const Schedule& schedule, std::size_t end, double seconds) {
   const absl::Duration now = MonotonicNow();
   const std::vector<Seen> seen = banks.transfers(0, end);
   std::vector<double> commits_us;  // of those that are open, as far as they have come
@@ -147,13 +160,13 @@ void Report(const Mix& mix, const Banks& banks, std::size_t end, absl::Duration 
   std::size_t committed = 0;
   std::size_t called_back = 0;  // committed, and both banks were called
   std::size_t in_time = 0;      // committed while others were sent
-  for (std::size_t i = kWarmUp; i < seen.size(); ++i) {
+  for (std::size_t i = schedule.first; i < seen.size(); ++i) {
     const Seen& one = seen[i];
     if (IsAborted(one)) continue;
     const bool is_committed = one.committed > absl::ZeroDuration();
     if (is_committed) ++committed;
     if (is_committed && one.payee_was_asked && one.payer_heard_commit) ++called_back;
-    if (is_committed && one.due + one.committed <= began + absl::Seconds(seconds)) ++in_time;
+    if (is_committed && one.due + one.committed <= schedule.began + absl::Seconds(seconds)) ++in_time;
     commits_us.push_back(absl::ToDoubleMicroseconds(is_committed ? one.committed : now - one.due));
     ends_us.push_back(absl::ToDoubleMicroseconds(one.payer_heard_commit ? one.ended : now - one.due));
   }
@@ -166,29 +179,39 @@ void Report(const Mix& mix, const Banks& banks, std::size_t end, absl::Duration 
                    R"("told_slow":%.5f,"committed":%d,"called_back":%d,"aborted":%d,"open":%d,"faults":%d%s})",
                    static_cast<double>(in_time) / seconds, At(0.5, commits_us), At(0.95, commits_us),
                    At(0.99, commits_us), SlowShare(commits_us), At(0.99, ends_us), SlowShare(ends_us), committed,
-                   called_back, end - kWarmUp - commits_us.size(), commits_us.size() - committed, faults.size(),
+                   called_back, end - schedule.first - commits_us.size(), commits_us.size() - committed, faults.size(),
                    Positions(mix, seen))
             << std::endl;
 }
 
-void Main() {
-  const double rate = absl::GetFlag(FLAGS_rate);
-  const double seconds = absl::GetFlag(FLAGS_seconds);
-  const std::size_t end = kWarmUp + static_cast<std::size_t>(rate * seconds);
-  const Mix mix = {.from_first = absl::GetFlag(FLAGS_from_first),
-                   .unhappy = absl::GetFlag(FLAGS_unhappy),
-                   .packet_characters = absl::GetFlag(FLAGS_packet_characters)};
-  Banks banks({.services = absl::GetFlag(FLAGS_services), .mix = mix, .transfers = end});
-  Send(banks, {.first = 0, .rate = kWarmUpRate, .ticks_per_second = kTicksPerSecond}, 0, kWarmUp);
-  DAYBOOK_CHECK(banks.AwaitOpen(0, absl::Minutes(1)), "the first transfers did not finish");
+// The transfers before `first` are the warm-up.
+void Run(Banks auto&& banks, const Mix& mix, std::size_t first, std::size_t end) {
+  for (std::size_t sent = 0; sent < first; sent += kWarmUp) {
+    Send(banks, {.first = sent, .rate = kWarmUpRate, .ticks_per_second = kTicksPerSecond}, sent, sent + kWarmUp);
+    DAYBOOK_CHECK(banks.AwaitOpen(0, absl::Minutes(1)), "the first transfers did not finish");
+  }
   std::cout << R"({"reached":"ready"})" << std::endl;
   std::string line;
   if (!std::getline(std::cin, line)) return;
-  const Schedule schedule = {
-      .first = kWarmUp, .rate = rate, .ticks_per_second = absl::GetFlag(FLAGS_bursts) ? 1 : kTicksPerSecond};
+  const Schedule schedule = {.first = first,
+                             .rate = absl::GetFlag(FLAGS_rate),
+                             .ticks_per_second = absl::GetFlag(FLAGS_bursts) ? 1 : kTicksPerSecond};
   const std::size_t sent = SendWithProgress(banks, schedule, end, absl::GetFlag(FLAGS_progress_seconds));
   Drain(banks);
-  Report(mix, banks, sent, schedule.began, seconds);
+  Report(mix, banks, schedule, sent, absl::GetFlag(FLAGS_seconds));
+}
+
+void Main() {
+  const std::size_t first = absl::GetFlag(FLAGS_warm_ups) * kWarmUp;
+  const std::size_t end = first + static_cast<std::size_t>(absl::GetFlag(FLAGS_rate) * absl::GetFlag(FLAGS_seconds));
+  const Mix mix = {.from_first = absl::GetFlag(FLAGS_from_first),
+                   .unhappy = absl::GetFlag(FLAGS_unhappy),
+                   .packet_characters = absl::GetFlag(FLAGS_packet_characters)};
+  const transfers::tests::BankOptions options = {
+      .services = absl::GetFlag(FLAGS_services), .mix = mix, .transfers = end};
+  const std::string brokers = absl::GetFlag(FLAGS_brokers);
+  if (brokers.empty()) return Run(transfers::tests::Banks(options), mix, first, end);
+  Run(KafkaBanks(options, brokers), mix, first, end);
 }
 
 }  // namespace

@@ -14,6 +14,7 @@ from typing import Any
 from bench.harness.processor import busy_seconds, cpu_seconds, thread_seconds
 from bench.harness.services import Services
 from bench.harness.worker import ANSWER_SECONDS, Worker
+from stack import topics
 from stack.base import ROOT, say
 from stack.kafka_cluster import Cluster
 
@@ -23,6 +24,7 @@ SLOW_MOST = 0.01  # the share that may take over a second
 KEPT_UP_LEAST = 0.97  # of the rate
 READY_SECONDS = 120
 RELAY_SECONDS_MAX = 4.0  # it stores nothing, so a longer run costs the same
+BROKER_WARM_UP_SECONDS = 40.0
 
 
 @dataclasses.dataclass(frozen=True)
@@ -50,17 +52,18 @@ class Usage:
     at: float
     service: float
     load: float
+    broker: float
     machine: float
     threads: Mapping[str, float]  # of the service, by name
 
     def since(self, before: Usage, transfers: float) -> Told:
-        """CPU time per transfer of the service and of the load, and the cores that other programs used."""
-        service, load = self.service - before.service, self.load - before.load
-        others = (self.machine - before.machine - service - load) / (self.at - before.at)
+        """CPU time per transfer of the service, the load and the broker, and the cores that other programs used."""
+        service, load, broker = self.service - before.service, self.load - before.load, self.broker - before.broker
+        others = (self.machine - before.machine - service - load - broker) / (self.at - before.at)
         threads = {name: 1e6 * (used - before.threads.get(name, 0)) / max(transfers, 1)
                    for name, used in self.threads.items()}
         return {"cpu_us": 1e6 * service / max(transfers, 1), "load_cpu_us": 1e6 * load / max(transfers, 1),
-                "others": max(others, 0), "threads_us": threads}
+                "broker_cpu_us": 1e6 * broker / max(transfers, 1), "others": max(others, 0), "threads_us": threads}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -69,10 +72,11 @@ class Trial:
 
     services: Services
     load: Worker
+    broker_pids: set[int]
 
     def usage(self) -> Usage:
-        return Usage(time.monotonic(), cpu_seconds(self.services.pids), cpu_seconds({self.load.pid}), busy_seconds(),
-                     thread_seconds(self.services.pids))
+        return Usage(time.monotonic(), cpu_seconds(self.services.pids), cpu_seconds({self.load.pid}),
+                     cpu_seconds(self.broker_pids), busy_seconds(), thread_seconds(self.services.pids))
 
     def run(self, rate: int, seconds: float) -> Told:
         before = self.usage()
@@ -93,8 +97,10 @@ class Bench:
     build: pathlib.Path
     seconds: float
     load: tuple[str, ...] = ()  # flags for each run of the load generator
+    settings: tuple[str, ...] = ()  # flags for the service
+    kafka: bool = False  # the banks use topics instead of HTTP
     instances: int = 1
-    brokers: Cluster | None = None
+    brokers: Cluster | None = None  # for `kafka`, and for several instances
 
     @property
     def service(self) -> pathlib.Path:
@@ -102,16 +108,39 @@ class Bench:
 
     @contextlib.contextmanager
     def trial(self, program: pathlib.Path, rate: int, flags: Sequence[str]) -> Iterator[Trial]:
+        settings = self.settings
+        if self.kafka:
+            assert self.brokers
+            topics.change(self.brokers.bootstrap, delete=["transfers.*"])  # a new log needs new topics
+            settings += (f"--kafka_brokers={self.brokers.bootstrap}", "--consume_commands", "--publish_events")
+            flags = (*flags, f"--brokers={self.brokers.bootstrap}")
+        journal = self.brokers if self.instances > 1 else None
+        broker_pids = {one.pid for one in self.brokers.brokers.values() if one.pid} if self.brokers else set()
         with (tempfile.TemporaryDirectory(prefix="bench-transfers-", dir=ROOT / "build") as folder,
-              Services(program, pathlib.Path(folder), self.brokers, self.instances) as services):
+              Services(program, pathlib.Path(folder), journal, self.instances, settings) as services):
             argv = [self.build / "bench" / "transfer_load", f"--services={','.join(services.addresses)}",
                     f"--rate={rate}", f"--seconds={self.seconds}", *self.load, *flags]
             with Worker(argv, services.scratch / "load.log") as load:
                 load.reach("ready", READY_SECONDS)
-                yield Trial(services, load)
+                yield Trial(services, load, broker_pids)
 
-    def relay_us(self, profile: Profile, rate: int) -> float:
-        """CPU time per transfer of the relay, under the same load."""
+    @contextlib.contextmanager
+    def with_broker(self, warm_up_rate: int) -> Iterator[Bench]:
+        """Yields this bench with one broker, whose code is compiled already."""
+        with (tempfile.TemporaryDirectory(prefix="bench-transfers-kafka-", dir=ROOT / "build") as folder,
+              contextlib.ExitStack() as stack):
+            brokers = Cluster(folder, brokers=1, session_ms=30000, heap_mb=1024)
+            stack.callback(brokers.end)
+            say(f"starting a broker, and warming up its JIT compiler for {BROKER_WARM_UP_SECONDS:.0f} s")
+            bench = dataclasses.replace(self, brokers=brokers.start())
+            # Evenly spaced transfers make many small requests.
+            dataclasses.replace(bench, seconds=BROKER_WARM_UP_SECONDS).run(PROFILES[1], warm_up_rate)
+            yield bench
+
+    def relay_us(self, profile: Profile, rate: int) -> float | None:
+        """CPU time per transfer of the relay, under the same load. There is no relay for Kafka."""
+        if self.kafka:
+            return None
         bench = Bench(self.build, min(self.seconds, RELAY_SECONDS_MAX), self.load)
         with bench.trial(self.build / "bench" / "transfer_relay", rate, profile.load) as trial:
             return float(trial.run(rate, bench.seconds)["cpu_us"])

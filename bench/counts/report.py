@@ -10,7 +10,8 @@ Figures = dict[str, Parts]
 DECIMALS = {"instructions": 0, "in models": 0, "allocations": 1, "system calls": 2, "stored bytes": 0, "CPU µs": 1}
 TARGETS = {("command", "instructions"): 64_000, ("command", "allocations"): 42, ("command", "system calls"): 2.8,
            ("batch", "instructions"): 60_000, ("transfer", "instructions"): 540_000,
-           ("atomic", "instructions"): 340_000, ("atomic", "allocations"): 450, ("account", "instructions"): 71_000,
+           ("atomic", "instructions"): 340_000, ("atomic", "allocations"): 450,
+           ("shares", "instructions"): 430_000, ("account", "instructions"): 71_000,
            ("page", "instructions"): 1_300_000, ("sorted", "instructions"): 550_000, ("range", "instructions"): 720_000,
            ("common", "instructions"): 850_000, ("rare", "instructions"): 2_400_000, ("newrow", "in models"): 230_000,
            ("change", "in models"): 190_000, ("printtime", "instructions"): 2_000, ("readtime", "instructions"): 4_000}

@@ -17,9 +17,10 @@ from stack import web
 from stack.base import HOST, Problem, free_ports, say, wait_until
 
 WARM_UP_STEPS = 2
+WARM_UPS_MAX = 20
 WORKLOADS: dict[str, type[Workload]] = {kind.__name__.lower(): kind for kind in (
     workloads.Command, workloads.Token, workloads.Batch, workloads.Restart, workloads.Replay,
-    workloads.Account, workloads.Transfer, workloads.Atomic, workloads.Relay,
+    workloads.Account, workloads.Transfer, workloads.Atomic, workloads.Shares, workloads.Relay,
     workloads.Page, workloads.PrintTime, workloads.ReadTime,
     lists.NewRow, lists.Change, lists.Sorted, lists.Range, lists.Common, lists.Rare, lists.Prefix,
     sagas.Sagas, sagas.ManySagas)}
@@ -66,11 +67,18 @@ class Service:
         self.store_history()
         with self.running(wrapper), contextlib.closing(self.client):
             self.client.run(self.workload.preparation())
-            self.run(WARM_UP_STEPS)
-            self.settle()
+            self.warm_up()
             yield
         if self.client.repeated_callbacks:
             say(f"{self.work}: {self.client.repeated_callbacks} callbacks were repeated, so its figures are too high")
+
+    def warm_up(self) -> None:
+        for _ in range(WARM_UPS_MAX):
+            self.run(WARM_UP_STEPS)
+            self.settle()
+            if self.workload.is_warm(self.client.port):
+                return
+        raise Problem(f"{self.work}: it is not warm after {WARM_UPS_MAX * WARM_UP_STEPS} steps")
 
     def is_ready(self) -> bool:
         return web.ask(f"http://{HOST}:{self.admin}/readyz").status == 200

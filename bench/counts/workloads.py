@@ -13,7 +13,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from bench.counts.waves import Wave, request
-from stack.base import Problem
+from stack import web
+from stack.base import HOST, Problem
 from stack.tokens import SigningKey, base64url
 
 WIDTH = 64  # requests in a wave, or commands in a batch
@@ -43,6 +44,10 @@ class Workload:
 
     def preparation(self) -> list[Wave]:
         return []
+
+    def is_warm(self, port: int) -> bool:
+        """Returns whether the last step took the path that is to be measured. Otherwise the warm-up continues."""
+        return True
 
     def step(self) -> list[Wave]:
         raise NotImplementedError
@@ -194,6 +199,25 @@ class Atomic(Transfer):
     """the same transfer with --atomic_transfers"""
 
     flags = ("--atomic_transfers",)
+
+
+class Shares(Transfer):
+    """the same atomic transfer on four partitions, where it books the accounts' shares"""
+
+    flags = ("--atomic_transfers", "--partitions=4")
+    steps_in_a_row = 2  # that must be atomic; one step may not touch every share
+
+    def __init__(self, banks_address: str) -> None:
+        super().__init__(banks_address)
+        self.keys: list[str] = []
+
+    def new_id(self) -> str:
+        self.keys.append(super().new_id())
+        return self.keys[-1]
+
+    def is_warm(self, port: int) -> bool:
+        rows = (web.ask(f"http://{HOST}:{port}/ledger/{key}") for key in self.keys[-self.steps_in_a_row * WIDTH:])
+        return all(row.status == 200 and json.loads(row.body).get("is_atomic") for row in rows)
 
 
 class Relay(Transfer):

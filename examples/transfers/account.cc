@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <cstddef>
 #include <numeric>
-#include <string>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "transfers/money.h"
 
 namespace transfers {
@@ -17,7 +18,8 @@ using daybook::Reject;
 
 namespace {
 
-constexpr char kHeadroomLent[] = "HEADROOM_LENT";
+// A process manager gets only the reason and the message of a rejection, so the message ends with the round.
+constexpr char kGatherRound[] = "The shares may have the headroom. Reserve again after gathering round ";
 // A smaller slice would soon be recalled, which costs more than it saves.
 constexpr std::int64_t kTransfersPerSliceMin = 4;
 // After a recall, the transfers that waited for it get time to reserve before the headroom is lent again.
@@ -68,19 +70,16 @@ Reject RefusalOf(const v1::AccountState& state, const v1::Reserve& command) {
   const std::uint64_t round = command.gathered_round();
   if (!state.has_shares() || (round != 0 && round <= state.shares().gathered_round()))
     return {Code::kFailedPrecondition, "PAYER_LIMIT", "The payer would owe more than it may.", {}};
-  const std::string needed = std::to_string(round != 0 ? round : state.shares().round() + 1);
-  return {Code::kFailedPrecondition,
-          kHeadroomLent,
-          "Gather the headroom of the payer's shares, and reserve again.",
-          {{"/gathered_round", "REQUIRED", needed}}};
+  const std::uint64_t needed = round != 0 ? round : state.shares().round() + 1;
+  return {Code::kFailedPrecondition, "HEADROOM_LENT", absl::StrCat(kGatherRound, needed), {}};
 }
 
 }  // namespace
 
 std::optional<std::uint64_t> RoundToGather(const Reject& rejection) {
   std::uint64_t round = 0;
-  if (rejection.reason != kHeadroomLent || !absl::SimpleAtoi(rejection.violations.at(0).detail, &round))
-    return std::nullopt;
+  absl::string_view rest = rejection.message;
+  if (!absl::ConsumePrefix(&rest, kGatherRound) || !absl::SimpleAtoi(rest, &round)) return std::nullopt;
   return round;
 }
 

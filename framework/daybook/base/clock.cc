@@ -1,5 +1,6 @@
 #include "daybook/base/clock.h"
 
+#include <array>
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
@@ -27,7 +28,19 @@ const Clock& Clock::System() {
 }
 
 std::string FormatTimestamp(Timestamp t) {
-  return absl::FormatTime("%E4Y-%m-%d%ET%H:%M:%E6SZ", ToAbslTime(t), absl::UTCTimeZone());
+  // Formatting a date is slow, and consecutive events usually share their second.
+  struct Second {
+    absl::Time start = absl::InfinitePast();
+    std::array<char, 32> text = {};
+  };
+  thread_local Second last;
+  const absl::Time time = ToAbslTime(t);
+  const absl::Time start = absl::FromUnixSeconds(absl::ToUnixSeconds(time));
+  if (start != last.start) {
+    last = {start};
+    absl::FormatTime("%E4Y-%m-%d%ET%H:%M:%S.", start, absl::UTCTimeZone()).copy(last.text.data(), last.text.size() - 1);
+  }
+  return absl::StrCat(last.text.data(), absl::Dec(absl::ToInt64Microseconds(time - start), absl::kZeroPad6), "Z");
 }
 
 absl::StatusOr<Timestamp> ParseTimestamp(std::string_view text) {

@@ -10,6 +10,13 @@ std::optional<std::string_view> FindHeader(std::span<const Header> headers, std:
 }
 
 void HeaderList::Add(std::string_view name, std::string_view value) {
+  // A producer makes a list for each record, and an event has about this much.
+  constexpr std::size_t kUsualHeaders = 16;
+  constexpr std::size_t kUsualBytes = 640;
+  if (entries_.empty()) {
+    entries_.reserve(kUsualHeaders);
+    bytes_.reserve(kUsualBytes);
+  }
   entries_.push_back({.begin = bytes_.size(), .name_size = name.size(), .value_size = value.size()});
   bytes_.append(name).append(value);
 }
@@ -32,6 +39,7 @@ void HeaderList::Clear() {
 
 std::span<const Header> HeaderList::view() {
   view_.clear();
+  view_.reserve(entries_.size());
   const std::string_view bytes = bytes_;
   for (const Entry& entry : entries_) {
     Header header{.name = bytes.substr(entry.begin, entry.name_size), .value = std::nullopt};

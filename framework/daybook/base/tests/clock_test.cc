@@ -8,6 +8,8 @@ namespace {
 TEST(TimestampTextTest, SixDigitsAndZAlways) {
   EXPECT_EQ(FormatTimestamp(Timestamp::FromMicros(0)), "1970-01-01T00:00:00.000000Z");
   EXPECT_EQ(FormatTimestamp(Timestamp::FromMicros(1'767'323'045'123'456)), "2026-01-02T03:04:05.123456Z");
+  EXPECT_EQ(FormatTimestamp(Timestamp::FromMicros(1'767'323'045'000'007)), "2026-01-02T03:04:05.000007Z");
+  EXPECT_EQ(FormatTimestamp(Timestamp::FromMicros(-1)), "1969-12-31T23:59:59.999999Z");
 }
 
 TEST(TimestampTextTest, OffsetsAndMissingFractionsAreRead) {

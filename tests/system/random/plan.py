@@ -15,10 +15,10 @@ FEATURES = {
     "atomic": "", "rules": "", "tokens": "", "tight_limits": "", "topics": "", "heavy_load": "",
     "stored_timers": "outbox", "frequent_sweeps": "erasure",
     "retention": "replicated", "query_service": "replicated", "quick_moves": "copies", "four_instances": "copies",
-    "zones": "copies", "edition": "", "protect": "rules",
+    "zones": "copies", "edition": "", "protect": "rules", "pinned": "partitions",
 }
 FEATURE_SHARES = {"topics": 0.25, "stored_timers": 0.15, "query_service": 0.25, "four_instances": 0.3,
-                  "heavy_load": 0.2, "frequent_sweeps": 0.35, "zones": 0.3}
+                  "heavy_load": 0.2, "frequent_sweeps": 0.35, "zones": 0.3, "pinned": 0.4}
 FAULTS = {
     "kill": "", "crash_loop": "", "freeze": "", "full_disk": "", "hanging_disk": "", "failing_sync": "",
     "cut_peers": "peers", "cut_kafka": "kafka", "cut_postgres": "postgres", "cut_everything": "peers",

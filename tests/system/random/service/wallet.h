@@ -1,7 +1,9 @@
 #ifndef DAYBOOK_TESTS_SYSTEM_RANDOM_SERVICE_WALLET_H_
 #define DAYBOOK_TESTS_SYSTEM_RANDOM_SERVICE_WALLET_H_
 
+#include <cstdint>
 #include <cstdlib>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -27,6 +29,14 @@ inline bool ForgetsVersion() {
   return forgets;
 }
 
+// Returns the number to which a wallet's group is pinned, if it is. It exceeds the number of partitions.
+inline std::optional<std::uint32_t> PinOf(std::string_view key) {
+  static const bool is_pinned = Has("pinned") && !Has("new_placement");
+  const std::size_t group = std::string_view("adcf").find(key.substr(0, 1));
+  if (!is_pinned || group == std::string_view::npos) return std::nullopt;
+  return static_cast<std::uint32_t>(group + 4);
+}
+
 template <class Message>
 Message WithEntry(const std::string& entry) {
   Message message;
@@ -47,6 +57,7 @@ struct Wallet {
   using Decision = daybook::Decision<Event>;
 
   static std::string PlacementOf(std::string_view key) {
+    if (const auto pin = PinOf(key)) return daybook::InPartition(daybook::PartitionId(*pin));
     static const bool is_changed = Has("new_placement");
     return std::string(key.substr(0, key.find('.'))) + (is_changed ? "-moved" : "");
   }
@@ -84,7 +95,9 @@ struct Wallet {
   static Decision Decide(const State& state, const v1::Post& command, const daybook::Context& context) {
     if (state.owner().empty()) return daybook::Reject{daybook::Code::kNotFound, "NO_SUCH_WALLET"};
     const bool has_other_total = !ForgetsVersion() && state.total() != kFold * state.entries_size();
-    if (daybook::Revision(state.entries_size()) != context.revision || has_other_total) {
+    const std::optional<std::uint32_t> pin = PinOf(context.stream.key());
+    const bool is_misplaced = pin && *pin % context.partitions != context.partition.value();
+    if (daybook::Revision(state.entries_size()) != context.revision || has_other_total || is_misplaced) {
       return daybook::Reject{daybook::Code::kInvalidArgument, "WRONG_STATE"};
     }
     if (command.repeats() > 0) context.AllowRepeats();

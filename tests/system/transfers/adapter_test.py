@@ -70,7 +70,7 @@ class AdapterTest(unittest.TestCase):
         stack.callback(brokers.end)
         cls.brokers = f"--kafka_brokers={brokers.start().bootstrap}"
         cls.start()
-        stack.callback(lambda: cls.service.__exit__())
+        stack.callback(cls.stop)
         bank = stack.enter_context(http.server.ThreadingHTTPServer((HOST, 0), Bank))
         threading.Thread(target=bank.serve_forever, daemon=True).start()
         stack.callback(bank.shutdown)
@@ -83,6 +83,10 @@ class AdapterTest(unittest.TestCase):
     def start(cls):
         cls.service = Service(TRANSFERS, cls.folder / "data", cls.brokers, "--consume_commands", "--publish_events",
                               "--atomic_transfers", "--partitions=2", "--edition=2027")
+
+    @classmethod
+    def stop(cls):
+        cls.service.__exit__()
 
     def ask(self, kind, transfer, sender, body, expected, command_id="", **headers):
         sent = self.adapter.send(kind, transfer, {"fspiop-source": sender, **headers}, body, command_id)
@@ -98,7 +102,7 @@ class AdapterTest(unittest.TestCase):
         self.assertEqual([(h.name, h.value) for h in reserved.headers], [("FSPIOP-Source", "alpha"), ("Date", "today")])
         self.ask("Prepare", "t1", "alpha", request, "Unchanged RESERVED", same_id)
         self.ask("Prepare", "t1", "alpha", request_of("t1", "2.00"), "Rejected 3106")
-        self.service.kill()
+        self.stop()
         self.start()
         self.ask("Fulfil", "t1", "alpha", FULFILMENT, "Rejected 3100")
         self.assertEqual(self.ask("Fulfil", "t1", "beta", FULFILMENT, "Changed COMMITTED").body, FULFILMENT.decode())

@@ -151,7 +151,7 @@ class Audit {
   std::vector<std::string> wrong_;
 };
 
-// Sets the caps of the banks that can owe little, and waits until they are in force. They apply from transfer `first` on.
+// Sets the caps of the banks that can owe little, and waits until they are in force. `first` is the next transfer.
 bool SetLowCaps(const Mix& mix, std::int64_t dollars, std::size_t first, Banks& banks) {
   constexpr std::int64_t kDollar = 10'000;
   for (std::size_t bank = 0; bank < mix.banks; ++bank) {

@@ -45,6 +45,7 @@ struct LooseLink {
   KeyMap::Entry* row = nullptr;
   KeyMap::Entry* absent = nullptr;  // the key that stands for the row while it has none
   bool needs_number = false;        // the source's key could reach another row
+  bool is_prose = false;            // it may be an ordinary number
   Values used = {};                 // the target at the last translation
 
   const Values& target() const { return (row->second.target.empty() ? absent : row)->second.target; }
@@ -122,6 +123,7 @@ struct Batch {
   std::map<std::pair<const Table*, std::string>, std::optional<postgres::Result>> indexes = {};
   std::map<std::string, Values> type_rows = {};                           // by name
   std::map<std::pair<std::string, std::string>, Value> type_tables = {};  // by column and type
+  std::map<const Table*, std::int64_t> highest_keys = {};                 // in the destination
 };
 
 // Groups the rows that depend on each other, and puts every group after the groups that it depends on. All

@@ -38,8 +38,9 @@ INSERT INTO daybook_tables.waiting (name, address, cells, reason, detail, due)
 SELECT name, address, cells, 'parent', '', true FROM woken ON CONFLICT DO NOTHING)";
 
 constexpr std::size_t kLooseKeyBytesMax = 2000;  // an index entry must hold its name
+constexpr std::int64_t kSmallNumberMax = 9'999;
 
-using KeyVisitor = absl::FunctionRef<std::string(const Table& parent, const std::string& key)>;
+using KeyVisitor = absl::FunctionRef<std::string(const Table& parent, const std::string& path, const std::string& key)>;
 
 // Returns the name of the first column that is not understood, or "".
 std::string RewriteLooseKeys(const Change& change, Values& row, KeyVisitor visit) {
@@ -51,7 +52,7 @@ std::string RewriteLooseKeys(const Change& change, Values& row, KeyVisitor visit
       if (found == entry.second.end()) return scalar;
       const Table& parent = *found->second;
       const auto replace = [&](const std::string& key) {
-        return key.size() > kLooseKeyBytesMax ? key : visit(parent, key);
+        return key.size() > kLooseKeyBytesMax ? key : visit(parent, path, key);
       };
       if (!IsNumber(parent.columns[parent.key.front()].source)) return replace(scalar);
       const Value next = IsNumber(column.source) ? replace(scalar) : RewriteIntegers(scalar, replace);
@@ -166,6 +167,19 @@ bool NeedsNewNumber(const Table& parent, const std::string& key) {
          (number >= 1 || (column.has_lowest_key() && number >= column.lowest_key()));
 }
 
+// Prose also has numbers that are no keys, as in "PO #4500012". A large one stays while it can reach no other row.
+absl::StatusOr<bool> CouldBeKey(Batch& batch, const Table& parent, const std::string& key) {
+  std::int64_t number = 0;
+  if (!absl::SimpleAtoi(key, &number) || number <= kSmallNumberMax) return true;
+  if (!batch.highest_keys.contains(&parent)) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto highest,
+                             batch.database.Query(absl::Substitute("SELECT coalesce(max($0), 0) FROM $1",
+                                                                   parent.List(parent.key), parent.sql)));
+    batch.highest_keys[&parent] = highest.number(0, 0);
+  }
+  return number <= batch.highest_keys[&parent];
+}
+
 }  // namespace
 
 absl::Status PrepareLooseReferences(Connection& database, const Schema& schema) {
@@ -196,23 +210,31 @@ absl::Status LinkLooseKeys(Batch& batch, Change& change) {
   }
   for (const auto& [reference, row_table] : documents) LinkFields(batch, change, *reference, row_table);
   Values unused(change.cells.size());
-  const std::string invalid = RewriteLooseKeys(change, unused, [&](const Table& parent, const std::string& key) {
-    change.loose_links[{&parent, key}] = {&batch.keys.Request(NameOf(change.source, parent, parent.key, {key})),
-                                          &RequestAbsent(batch, change.source, parent, key),
-                                          NeedsNewNumber(parent, key)};
-    if (!parent.problems.empty()) change.wait = {kRejected, std::nullopt, parent.problems.front()};
-    return key;
-  });
+  absl::Status failure;
+  const std::string invalid =
+      RewriteLooseKeys(change, unused, [&](const Table& parent, const std::string& path, const std::string& key) {
+        const bool is_prose = !MentionedWord(path).empty();
+        absl::StatusOr<bool> needs_number = NeedsNewNumber(parent, key);
+        if (*needs_number && is_prose) needs_number = CouldBeKey(batch, parent, key);
+        failure.Update(needs_number.status());
+        LooseLink& link = change.loose_links[{&parent, key}];
+        link = {.row = &batch.keys.Request(NameOf(change.source, parent, parent.key, {key})),
+                .absent = &RequestAbsent(batch, change.source, parent, key),
+                .needs_number = link.needs_number || needs_number.value_or(false),
+                .is_prose = link.is_prose || is_prose};
+        if (!parent.problems.empty()) change.wait = {kRejected, std::nullopt, parent.problems.front()};
+        return key;
+      });
   if (!invalid.empty()) {
     change.wait = {
         kRejected, std::nullopt,
         "the keys in " + invalid + " cannot be read. Correct the value or plan --references, or use resolve --set"};
   }
-  return absl::OkStatus();
+  return failure;
 }
 
 void TranslateLooseKeys(Change& change, Values& row) {
-  RewriteLooseKeys(change, row, [&](const Table& parent, const std::string& key) {
+  RewriteLooseKeys(change, row, [&](const Table& parent, const std::string& /*path*/, const std::string& key) {
     LooseLink& link = change.loose_links.at({&parent, key});
     link.used = link.target();
     return link.used.empty() ? key : *link.used.front();

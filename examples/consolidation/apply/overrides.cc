@@ -27,6 +27,13 @@ bool IsCopiedVerbatim(const Table& table, std::size_t index) {
   return table.CountReferences(index) == 0 && absl::c_none_of(table.loose_references, translates_it);
 }
 
+bool IsDecidedValue(const Change& change, std::size_t index, const std::string& hash) {
+  const Column& column = change.table->columns[index];
+  const auto decided = change.mapping().overrides.find(column.source.name());
+  return decided != change.mapping().overrides.end() && IsCopiedVerbatim(*change.table, index) &&
+         hash == HashOfCell(column, decided->second);
+}
+
 }  // namespace
 
 void WatchOverrides(Change& change) {
@@ -40,7 +47,7 @@ void WatchOverrides(Change& change) {
     std::string& known = mapping.source_hashes[decided->first];
     if (known == hash) continue;
     // If the value at the time of the decision is unknown, this version may have changed it.
-    const bool is_harmless = IsCopiedVerbatim(*change.table, index) && hash == HashOfCell(column, decided->second);
+    const bool is_harmless = IsDecidedValue(change, index, hash);
     known = absl::StrCat(is_harmless ? "" : kChangedMark, hash);
     mapping.is_dirty = true;
   }
@@ -63,7 +70,11 @@ Columns OutdatedOverrides(const Change& change) {
   Columns outdated;
   for (const auto& [name, hash] : change.mapping().source_hashes) {
     const auto index = change.table->Find(name);
-    if (index && hash.starts_with(kChangedMark)) outdated.push_back(*index);
+    if (!index || hash.empty()) continue;
+    // The destination may not have applied the change yet.
+    const std::string current = HashOfCell(change.table->columns[*index], change.cells[*index]);
+    if (hash.starts_with(kChangedMark) || (current != hash && !IsDecidedValue(change, *index, current)))
+      outdated.push_back(*index);
   }
   return outdated;
 }

@@ -14,7 +14,7 @@ namespace tables::apply {
 void WatchOverrides(Change& change);
 // Records a column's value before --set replaces it. `row` is the destination's row, or empty if there is none.
 void WatchNewOverride(const Change& change, std::size_t column, const Values& row);
-// Returns the decided columns that the source has changed since the decision.
+// Returns the decided columns that the source has changed since the decision. `change` is the source's whole row.
 Columns OutdatedOverrides(const Change& change);
 
 // Applications create Django permissions for single objects, such as access_support for the queue "support". They merge

@@ -72,6 +72,8 @@ absl::Status NormalizeJson(Connection& database, Change& change, const Values& a
   return absl::OkStatus();
 }
 
+constexpr int kMentionsShown = 20;
+
 // Returns why a row's references cannot be right, even if its values are the expected ones; otherwise "".
 std::string TranslationProblem(Change& change) {
   if (change.mapping().state == Mapping::kSameAs)
@@ -112,6 +114,7 @@ class Verifier {
       out_ << name << ": " << owned_ << " from these sources, " << std::max<std::int64_t>(others, 0)
            << " from elsewhere\n";
     }
+    if (counts_["mentioned"] > 0) out_ << "Numbers in text that name absent rows: " << counts_["mentioned"] << ".\n";
     if (counts_["kept"] > 0) out_ << "Deleted rows that a decision keeps: " << counts_["kept"] << ".\n";
     out_ << kUnchecked << "Rows compared: " << compared_ << ". Altered: " << counts_["altered"]
          << ". Missing: " << counts_["missing"] << ". Surplus: " << counts_["surplus"] << "." << std::endl;
@@ -187,6 +190,18 @@ class Verifier {
     ++counts_[kind];
     out_ << kind << ": " << Describe(change.name()) << ", which is " << Describe(change.address()) << ": " << problem
          << "\n";
+  }
+
+  // Only a reader can tell a deleted row's key from another number, so this only informs.
+  void NoteReplacedProse(const Change& change) {
+    for (const auto& [key, link] : change.loose_links) {
+      if (!link.is_prose || link.row->second.exists() || link.target().empty() ||
+          ++counts_["mentioned"] > kMentionsShown)
+        continue;
+      out_ << "mentioned: the text of " << Describe(change.name()) << " names the absent " << Describe(link.row->first)
+           << ", which became " << link.target().front().value_or("")
+           << ". If that is no key, restore the text with resolve --set --force\n";
+    }
   }
 
   absl::Status CheckCatalogs(std::map<std::string, Connection>& sources) {
@@ -268,6 +283,7 @@ class Verifier {
       if (actual[i].empty()) continue;
       if (is_own) ++owned_;
       CheckOverrides(change);
+      NoteReplacedProse(change);
       if (const std::string problem = TranslationProblem(change); !problem.empty()) {
         Report("altered", change.name(), absl::StrCat(", which is ", Describe(change.address()), ": ", problem));
         continue;

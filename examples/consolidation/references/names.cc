@@ -215,7 +215,17 @@ std::optional<std::string> TableOfType(const v1::Plan& plan, const std::string& 
     std::erase_if(names, [&](const std::string& name) { return !name.starts_with(schema); });
   }
   const v1::Table* const table = names.size() == 1 ? FindTable(plan, names.front()) : nullptr;
-  return table != nullptr && table->primary_key_size() == 1 ? std::optional(table->name()) : std::nullopt;
+  if (table != nullptr && table->primary_key_size() == 1) return table->name();
+  std::optional<std::string> matched;
+  for (const v1::TypeName& known : plan.types()) {
+    if (!known.name().ends_with('*')) continue;
+    const std::string start = known.name().substr(0, known.name().size() - 1);
+    const std::string placed = absl::StrCat(column, ":", type);
+    if (type.starts_with(start) ||
+        (start.find(':') != std::string::npos && (placed.starts_with(start) || placed.starts_with("public." + start))))
+      matched = known.table();
+  }
+  return matched;
 }
 
 }  // namespace tables

@@ -535,7 +535,7 @@ class Examiner {
     const std::string subject = column.name() + path;
     const std::string name = NameInPath(column.name(), path);
     const std::string last = path.empty() ? name : path.substr(path.rfind('/') + 1);
-    if (last == "text:#") return ExamineValues(subject, seen, Question::kValuesOnly);
+    if (IsUnnamedMention(path)) return ExamineValues(subject, seen, Question::kValuesOnly);
     if (last.starts_with("url:") || !MentionedWord(path).empty()) return ExamineMention(subject, last, seen);
     if (last.starts_with("part:")) return ExaminePart(subject, seen);
     const bool has_numbers = HasWord(column.sql_type(), "smallint integer bigint numeric");

@@ -112,7 +112,7 @@ void Sampler::ScanValues(const v1::Table& table, const std::string& expression,
 
 bool Sampler::CanHoldKeys(const std::string& path) const {
   const std::string word = MentionedWord(path);
-  return word.empty() || word == "#" || roots_of_names_.contains(RootOf(word));
+  return word.empty() || IsUnnamedMention(path) || roots_of_names_.contains(RootOf(word));
 }
 
 bool Sampler::AddValue(const v1::Column& column, const std::string& value, ColumnSample& sample) const {

@@ -197,10 +197,32 @@ bool HasExtension(const std::string& text, std::size_t at) {
   return dot != kNowhere && dot + 1 < rest.size() && rest.size() - dot <= 5 && absl::ascii_isalpha(rest[dot + 1]);
 }
 
-// Returns whether a number is like the one in "see #7", unlike those in &#38;, href="#7" and #007.
+// Returns whether a number is like the one in "see #7" or **#7**, unlike those in &#38;, href="#7" and /page#7.
 bool FollowsHashMark(const std::string& text, const Token& number) {
-  if (number.begin == 0 || text[number.begin - 1] != '#' || number.text.starts_with('0')) return false;
-  return number.begin == 1 || std::string_view(" \t\r\n([>,").find(text[number.begin - 2]) != kNowhere;
+  std::string_view before = std::string_view(text).substr(0, number.begin);
+  if (!before.ends_with('#')) return false;
+  before.remove_suffix(1);
+  if (before.empty()) return true;
+  return !absl::ascii_isalpha(before.back()) && !before.ends_with('&') && !before.ends_with("=\"") &&
+         !before.ends_with("='") && !IsWithinLink(text, before.size());
+}
+
+// Returns whether a number begins a date such as 2026-01-04 or 4.1.2026.
+bool BeginsDate(const std::string& text, const Token& number) {
+  const std::size_t first = number.begin + number.text.size();
+  if (first == text.size() || std::string_view("-./").find(text[first]) == kNowhere) return false;
+  const std::size_t second = text.find_first_not_of(kDigits, first + 1);
+  if (second == kNowhere || second == first + 1 || second > first + 3 || text[second] != text[first]) return false;
+  const std::size_t last_digits = std::min(text.find_first_not_of(kDigits, second + 1), text.size()) - second - 1;
+  return last_digits > 0 && (number.text.size() == 4 || last_digits == 4);
+}
+
+// Returns whether a number is like the one in [support-7].
+bool EndsBracketedName(const std::string& text, const Token& number) {
+  if (text[number.begin + number.text.size()] != ']' || number.begin == 0 || text[number.begin - 1] != '-')
+    return false;
+  const Token name = WordBefore(text, number.begin);
+  return !name.text.empty() && name.begin > 0 && text[name.begin - 1] == '[';
 }
 
 // Returns the step to a number in prose or in a file's name, as in "Order #7", "order no. 7" and invoice_7.pdf.
@@ -213,10 +235,12 @@ std::string ProseStep(const std::string& text, const Token& number, const std::s
     if (word.text == filler) word = LettersBefore(text, word.begin);
   }
   const bool has_word = word.text.size() >= 2;
-  if (FollowsHashMark(text, number) && !(has_word && roots.contains(RootOf(word.text)))) return "/text:#";
+  const bool names_table = has_word && roots.contains(RootOf(word.text));
+  if (!names_table && FollowsHashMark(text, number)) return number.text.starts_with('0') ? "/text:#0" : "/text:#";
+  if (!names_table && EndsBracketedName(text, number)) return "/text:-";
   if (!has_word) return "";
   if (HasExtension(text, end)) return "/file:" + word.text;
-  return is_attached ? "" : "/text:" + word.text;
+  return is_attached || BeginsDate(text, number) ? "" : "/text:" + word.text;
 }
 
 // Returns whether a text is like 12_7.
@@ -395,6 +419,11 @@ std::optional<std::string> RewriteScalars(const v1::Column& column, const std::s
 std::string MentionedWord(const std::string& path) {
   const std::string last = path.substr(path.rfind('/') + 1);
   return last.starts_with("text:") || last.starts_with("file:") ? last.substr(last.find(':') + 1) : "";
+}
+
+bool IsUnnamedMention(const std::string& path) {
+  const std::string word = MentionedWord(path);
+  return word.starts_with('#') || word == "-";
 }
 
 std::optional<std::string> RewriteIntegers(const std::string& text,

@@ -20,6 +20,8 @@ std::optional<std::string> RewriteScalars(const v1::Column& column, const std::s
 
 // Returns "order" if a path ends in /text:order or /file:order, and otherwise "".
 std::string MentionedWord(const std::string& path);
+// Returns whether a path leads to a number in prose that only a mark sets apart, as in #7 and [support-7].
+bool IsUnnamedMention(const std::string& path);
 
 // Replaces the integers in a text such as "7", "1,2" or "/001/005/", and keeps their padding. Returns nullopt for any
 // other text.

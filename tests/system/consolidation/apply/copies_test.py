@@ -155,11 +155,24 @@ class CopiesTest(ApplyCase):
         self.create(MODELS + "CREATE TABLE memo (id serial PRIMARY KEY, body text)")
         rows = self.fill("""INSERT INTO memo VALUES (1, '#1 is the same as #1 (#1), says user #1'),
                                                     (2, '&#1; <a href="#1"> #001')""")
-        self.assertCountEqual(self.questions(), ["memo.body/text:#=?", "memo.body/text:user=?"])
-        self.accept_proposals("--references=memo.body/text:#=desk_task,memo.body/text:user=auth_user")
+        self.assertCountEqual(self.questions(), ["memo.body/text:#=?", "memo.body/text:#0=?", "memo.body/text:user=?"])
+        self.accept_proposals("--references=memo.body/text:#=desk_task,memo.body/text:user=auth_user,"
+                              "memo.body/text:#0=none")
         self.deliver(rows)
         self.check("SELECT body FROM memo ORDER BY id",
                    ["#31 is the same as #31 (#31), says user #11", '&#1; <a href="#1"> #001'])
+
+    def test_marked_up_mentions_change_and_other_numbers_stay(self):
+        self.create(MODELS + "CREATE TABLE memo (id serial PRIMARY KEY, body text)")
+        rows = self.fill("""INSERT INTO memo VALUES (1, 'see **#1**, _#1_, #1/#1 and [support-1]'), (2, 'task 1')""")
+        self.assertCountEqual(self.questions(), ["memo.body/text:#=?", "memo.body/text:-=?", "memo.body/text:task=?"])
+        self.accept_proposals("--references=" + ",".join(f"memo.body/text:{s}=desk_task" for s in ("#", "-", "task")))
+        self.deliver(rows)
+        self.apply("INSERT INTO memo VALUES (3, 'PO #4500012, task 2026-01-04, /page/#1'), (4, 'see #9')")
+        self.check("SELECT body FROM memo ORDER BY id LIMIT 3",
+                   ["see **#31**, _#31_, #31/#31 and [support-31]", "task 31",
+                    "PO #4500012, task 2026-01-04, /page/#1"])
+        self.assertRegex(self.verify().stdout, r"mentioned: the text of eu public.memo 4 .*desk_task 9,")
 
     def test_a_column_with_keys_in_few_rows_raises_a_question(self):
         self.create(MODELS + "CREATE TABLE edit (id serial PRIMARY KEY, field text, before text, after text)")
@@ -167,7 +180,7 @@ class CopiesTest(ApplyCase):
                               ('Team', 'none', '1'), ('Size', '1', 'large'),
                               ('Status', 'open', 'closed'), ('Status', 'closed', 'open')""")
         self.assertEqual(self.questions(), ["edit.after=?"])
-        self.accept_proposals("--references=edit.after=@field", "--types=Team=desk_team,Size=none,Status=none")
+        self.accept_proposals("--references=edit.after=@field", "--types=Team=desk_team,S*=none")
         self.deliver(rows)
         self.check("SELECT before, after FROM edit ORDER BY id LIMIT 2", ["none|21", "1|large"])
 

@@ -1,5 +1,5 @@
 """Sends the same load to 1, 3 and 6 instances, and reports what each one stores and computes.
-The workloads are transfers over HTTP with the ledger in PostgreSQL, and commands to independent
+The workloads are atomic transfers over HTTP with the ledger in PostgreSQL, and commands to independent
 aggregates. The database and the broker are reported separately. Ends with a sizing estimate.
 Takes about nine minutes. Keep the machine otherwise idle."""
 

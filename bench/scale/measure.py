@@ -104,7 +104,8 @@ class Bench:
         argv: list[object] = [self.build / "bench" / "cluster_instance"]
         load = self.commands
         if workload == "transfers":
-            argv = [self.build / "examples" / "transfers" / "transfers", f"--postgres_url={self.database.url(name)}"]
+            argv = [self.build / "examples" / "transfers" / "transfers", "--atomic_transfers",
+                    f"--postgres_url={self.database.url(name)}"]
             load = self.transfers
         argv += shape.flags(name, self.brokers.bootstrap)
         with running(shape, argv, self.folder / name) as instances, load(instances) as send:

@@ -12,7 +12,7 @@ from bench.scale.sizing import Row
 THREADS_SHOWN = 16
 # The cost, the shape, the shape that it is compared with, and the limit of their ratio.
 TARGETS = (("bytes", "3", "full", 0.75), ("bytes", "6", "full", 0.4), ("cpu_us", "6", "3", 0.75),
-           ("cpu_us", "6", "1", 1))
+           ("cpu_us", "6", "1", 0.6))
 ABOUT = "Costs are per transfer or command. CPU times are in microseconds, and exclude what a process uses when idle."
 
 Table = tuple[list[str], list[list[str]], list[str]]  # head, rows and notes
@@ -35,10 +35,11 @@ def costs(shapes: Mapping[str, Row]) -> Table:
     def cells(row: Row) -> list[str]:
         values = [highest(row, "cpu_us"), sizing.total(row, "cpu_us"), highest(row, "bytes"),
                   *(row[server][key] for server in ("database", "broker") for key in ("cpu_us", "bytes"))]
-        return [row["shape"], *(f"{value:,.0f}" for value in values), f"{highest(row, 'idle_cores'):.3f}"]
+        idle = [highest(row, "idle_cores"), sizing.total(row, "idle_cores")]
+        return [row["shape"], *(f"{value:,.0f}" for value in values), *(f"{cores:.3f}" for cores in idle)]
 
     return (["shape", "busiest CPU", "all CPU", "fullest bytes", "database CPU", "bytes", "broker CPU", "bytes",
-             "idle cores"], [cells(row) for row in shapes.values()], list(verdicts(shapes)))
+             "idle cores, most", "all"], [cells(row) for row in shapes.values()], list(verdicts(shapes)))
 
 
 def threads(shapes: Mapping[str, Row]) -> Table:

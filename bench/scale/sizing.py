@@ -14,7 +14,7 @@ RATES = (5_000, 50_000)
 CORES = 16  # of an instance
 UTILISATION = 0.6
 BROKER_REPLICAS = 3
-ACCOUNTS_THREAD = "p:positions.v1"
+ACCOUNTS_THREAD = "p:positions.v2"
 
 Row = Mapping[str, Any]
 
@@ -57,7 +57,8 @@ def estimate(six: Row) -> tuple[list[str], list[list[str]], list[str]]:
             [[name, *(one[name] for one in columns)] for name in columns[0]],
             [f"An estimate from {six['rate']:,} transfers per second, for cores that are {UTILISATION:.0%} busy. One "
              f"of n instances needs {repeated_us:.0f} + {divided_us:.0f} / n us per transfer.",
-             f"One thread decides a hot account. All decisions of a transfer take {decider_us:.0f} us, so an account "
-             f"can take part in at least {round(1e6 / decider_us, -2):,.0f} transfers per second.",
+             f"One thread decides a partition. All decisions of a transfer take {decider_us:.0f} us, so each partition "
+             f"can take at least {round(1e6 / decider_us, -2):,.0f} transfers per second. An account has a share in "
+             "every partition, so a hot one is no bottleneck while it is well below its cap.",
              f"Every instance applies all bookings to /accounts, one batch at a time. At {repeated_us:.0f} us per "
              f"transfer, that fills a core at {round(1e6 / repeated_us, -3):,.0f} per second."])

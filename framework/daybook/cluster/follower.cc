@@ -14,6 +14,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/interruptible.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/journal_batch.h"
 #include "daybook/cluster/journal_place.h"
@@ -31,6 +32,8 @@ constexpr absl::Duration kAnswer = absl::Seconds(1);
 // After so many reads that bring nothing, though a record is due, the journal's end is asked for: about a second.
 // Sooner, the questions of all partitions would keep a busy broker from sending the records.
 constexpr int kEmptyReadsMax = 50;
+// For so long after AskEnd, further calls do not interrupt a read, so that they share their requests to the brokers.
+constexpr std::int64_t kRestlessAfterAskUs = 1'000'000;
 
 absl::Status Mismatch(const std::string& finding) {
   return WithReason(absl::FailedPreconditionError(absl::StrCat(finding, ". ", internal::AdviceOnMismatch())),
@@ -181,7 +184,23 @@ absl::Status Follower::ReadToEnd(absl::Duration timeout) {
   });
 }
 
-std::uint64_t Follower::AskEnd() { return ++ends_wanted_; }
+std::uint64_t Follower::AskEnd() {
+  const std::uint64_t asked = ++ends_wanted_;
+  const std::int64_t now_us = absl::ToInt64Microseconds(MonotonicNow());
+  if (rests_from_us_.exchange(now_us + kRestlessAfterAskUs) <= now_us) Interrupt();
+  return asked;
+}
+
+bool Follower::MayRest() const {
+  if (dynamic_cast<bus::internal::Interruptible*>(consumer_.get()) == nullptr) return false;
+  const absl::MutexLock lock(&mu_);
+  return unread_.empty() && ends_reached_ >= ends_wanted_ &&
+         rests_from_us_ <= absl::ToInt64Microseconds(MonotonicNow());
+}
+
+void Follower::Interrupt() {
+  if (auto* const consumer = dynamic_cast<bus::internal::Interruptible*>(consumer_.get())) consumer->Interrupt();
+}
 
 bool Follower::HasReadTo(std::uint64_t asked) const { return ends_reached_ >= asked; }
 
@@ -192,7 +211,7 @@ absl::Status Follower::CatchUp(absl::FunctionRef<absl::Status()> given_up) {
 
 absl::Status Follower::ReadUntil(absl::FunctionRef<bool()> enough, absl::FunctionRef<absl::Status()> given_up) {
   if (!stopped_.ok() || enough()) return stopped_;
-  const std::uint64_t wanted = ++ends_wanted_;  // a question to the brokers
+  const std::uint64_t wanted = AskEnd();  // a question to the brokers
   while (stopped_.ok() && !enough()) {
     if (ends_reached_ >= wanted) break;
     DAYBOOK_RETURN_IF_ERROR(given_up());

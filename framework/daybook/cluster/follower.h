@@ -179,6 +179,12 @@ class Follower {
   bool Counts(const JournalRecord& last) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Stop(const absl::Status& cause) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
+  friend class Replica;
+  // Returns whether ReadOn may wait for long: nothing is due from the brokers, and AskEnd would end the wait.
+  bool MayRest() const ABSL_LOCKS_EXCLUDED(mu_);
+  // Ends the wait of the current or next ReadOn, if the consumer allows that.
+  void Interrupt();
+
   // Constant after construction.
   const FollowerOptions options_;
   store::EventStore& store_;  // written under the lock
@@ -200,6 +206,7 @@ class Follower {
   std::optional<bus::Leadership> leadership_ ABSL_GUARDED_BY(mu_);
   // The journal's end is asked for when somebody wants to read up to it.
   std::atomic<std::uint64_t> ends_wanted_ = 0;
+  std::atomic<std::int64_t> rests_from_us_ = 0;  // monotonic; shortly after the last AskEnd
   std::uint64_t ends_known_ ABSL_GUARDED_BY(mu_) = 0;
   std::atomic<std::uint64_t> ends_reached_ = 0;  // more may come while `end_` is asked for again
   bus::Offset end_ ABSL_GUARDED_BY(mu_);

@@ -14,6 +14,8 @@ namespace daybook::cluster {
 namespace {
 
 constexpr absl::Duration kPoll = absl::Milliseconds(20);
+// While it has partitions. A change of the assignment ends the poll.
+constexpr absl::Duration kCalmPoll = absl::Milliseconds(100);
 constexpr absl::Duration kLeaveTimeout = absl::Seconds(5);
 constexpr absl::Duration kFirstResponseTimeout = absl::Seconds(10);
 
@@ -91,7 +93,7 @@ void Member::NoteRefusal(const absl::Status& refusal) {
 
 void Member::Run(const std::stop_token& stop, absl::StatusOr<std::optional<bus::OwnershipChange>> change) {
   absl::Status why = absl::CancelledError("this instance has left the group");
-  for (; !stop.stop_requested(); change = membership_->Poll(kPoll)) {
+  for (; !stop.stop_requested(); change = membership_->Poll(membership_->owned().empty() ? kPoll : kCalmPoll)) {
     const bool is_refused = IsJoinRefusal(change.status());
     NoteRefusal(is_refused ? change.status() : absl::OkStatus());
     absl::Status status = is_refused ? absl::OkStatus() : change.status();

@@ -15,6 +15,8 @@ namespace {
 
 // How late the end of an assignment or of a term is noticed, if no record comes.
 constexpr absl::Duration kReadInterval = absl::Milliseconds(20);
+// While nothing is expected. A record, a barrier and a change of the assignment end the wait.
+constexpr absl::Duration kRestInterval = absl::Milliseconds(250);
 // For commands that were decided already.
 constexpr absl::Duration kEndGrace = absl::Seconds(1);
 // An instance that has not heard of its successor loses its assignment sooner, with its session. One that is still
@@ -69,12 +71,14 @@ void Replica::Announce(std::string address) {
 void Replica::Assign(bus::Generation generation) {
   absl::MutexLock lock(&mu_);
   if (fenced_.ok()) assigned_ = generation;
+  follower_->Interrupt();
 }
 
 void Replica::Unassign() {
   absl::MutexLock lock(&mu_);
   if (assigned_.has_value()) drain_until_ = MonotonicNow() + options_.drain_timeout;
   assigned_.reset();
+  follower_->Interrupt();
 }
 
 void Replica::Fence(const absl::Status& why) {
@@ -83,6 +87,7 @@ void Replica::Fence(const absl::Status& why) {
   assigned_.reset();
   drain_until_ = MonotonicNow();
   if (!is_owner_ && commit_point_ != nullptr) commit_point_->Cancel();  // it would begin a term now
+  follower_->Interrupt();
 }
 
 absl::Status Replica::health() const {
@@ -135,6 +140,7 @@ void Replica::Stop(absl::Duration grace) {
     if (!is_owner_ && commit_point_ != nullptr) commit_point_->Cancel();  // it would begin a term now
   }
   thread_.request_stop();
+  follower_->Interrupt();
   thread_.join();
   EndTerm(std::max(until - MonotonicNow(), absl::ZeroDuration()));
   standing_.Stop(absl::ZeroDuration());
@@ -144,7 +150,7 @@ void Replica::Stop(absl::Duration grace) {
 
 void Replica::Run(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
-    const absl::Status read = follower_->ReadOn(kReadInterval);
+    const absl::Status read = follower_->ReadOn(IsSettled() && follower_->MayRest() ? kRestInterval : kReadInterval);
     if (!read.ok()) {
       EndTerm(kEndGrace);
       follower_->Close();
@@ -153,6 +159,12 @@ void Replica::Run(const std::stop_token& stop) {
     Tend();
     standing_.Expire();
   }
+}
+
+bool Replica::IsSettled() const {
+  if (follower_->term().epoch == WriterEpoch()) return false;  // commands may wait for the first leader
+  const absl::MutexLock lock(&mu_);
+  return is_owner_ == assigned_.has_value();
 }
 
 bool Replica::IsOver(const Term& term) const {

@@ -100,6 +100,8 @@ class Replica final : public HostedPartition {
           std::unique_ptr<Follower> follower);
 
   void Run(const std::stop_token& stop);
+  // Returns whether it leads exactly if it is assigned, so that only a record or a call can give it work.
+  bool IsSettled() const;
   // Ends or begins a term if it is time.
   void Tend();
   bool IsOver(const Term& term) const;

@@ -88,6 +88,7 @@ SHARED_INTERNAL = {
     "daybook/bus/internal/erasing_types.h": {"cluster", "process", "subscriptions", "erasure", "app"},
     "daybook/bus/internal/fixed_input.h": {"process", "cluster", "erasure", "topics", "app"},
     "daybook/bus/internal/log_recovery.h": {"topics"},
+    "daybook/bus/internal/interruptible.h": {"cluster"},
     "daybook/bus/internal/merged_log.h": {"topics"},
     "daybook/bus/internal/publisher_role.h": {"erasure", "topics"},
     "daybook/bus/internal/retention.h": {"cluster", "erasure", "topics"},

@@ -8,6 +8,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/interruptible.h"
 
 namespace daybook::cluster::internal {
 namespace {
@@ -20,7 +21,7 @@ absl::Status OnePartitionOnly() { return absl::UnimplementedError("a part of a j
 
 }  // namespace
 
-class JointConsumer::Part final : public bus::Consumer {
+class JointConsumer::Part final : public bus::Consumer, public bus::internal::Interruptible {
  public:
   explicit Part(JointConsumer& joint) : joint_(joint) {}
   ~Part() override { joint_.Remove(partition_); }
@@ -45,13 +46,18 @@ class JointConsumer::Part final : public bus::Consumer {
     State& state = found->second;
     const auto has_news = [&] {
       joint_.mu_.AssertReaderHeld();
-      return !state.queue.empty() || !joint_.failure_.ok();
+      return !state.queue.empty() || !joint_.failure_.ok() || is_interrupted_;
     };
     joint_.mu_.AwaitWithTimeout(absl::Condition(&has_news), options.timeout);
+    is_interrupted_ = false;
     std::optional<Queued> next = joint_.Take(state);
     if (next) return std::move(next->records);
     DAYBOOK_RETURN_IF_ERROR(joint_.failure_);
     return bus::RecordBatch();
+  }
+  void Interrupt() override {
+    const absl::MutexLock lock(&joint_.mu_);
+    is_interrupted_ = true;
   }
   absl::Status Seek(const bus::TopicPartition&, bus::Offset) override { return absl::UnimplementedError("Seek"); }
 
@@ -97,6 +103,7 @@ class JointConsumer::Part final : public bus::Consumer {
 
   JointConsumer& joint_;
   std::int32_t partition_ = -1;  // fixed before others ask for it; -1 = none
+  bool is_interrupted_ = false;  // guarded by joint_.mu_
 };
 
 absl::StatusOr<std::unique_ptr<JointConsumer>> JointConsumer::Open(bus::Bus& bus, const bus::ConsumerOptions& options) {

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "daybook/base/reason.h"
+#include "daybook/bus/internal/interruptible.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/testing/eventually.h"
 
@@ -84,6 +85,16 @@ TEST_F(JointConsumerTest, APartHasCaughtUpOnceItHasBeenGivenEverything) {
   for (const auto& part : parts_) {
     EXPECT_TRUE(testing::Eventually([&] { return part->Poll({}).ok() && part->CaughtUp(); }));
   }
+}
+
+TEST_F(JointConsumerTest, AnInterruptionEndsOnePoll) {
+  Open();
+  ASSERT_TRUE(AssignAll().ok());
+  ASSERT_TRUE(testing::Eventually([&] { return parts_[0]->Poll({}).ok() && parts_[0]->CaughtUp(); }));
+  dynamic_cast<bus::internal::Interruptible&>(*parts_[0]).Interrupt();
+  EXPECT_TRUE(parts_[0]->Poll({.timeout = absl::Hours(1)})->empty());
+  Write(0, "later");
+  EXPECT_EQ(Read(0, 1), "later ");
 }
 
 TEST_F(JointConsumerTest, APartThatReadsNoMoreHoldsNobodyUp) {

@@ -289,8 +289,14 @@ absl::StatusOr<RecordBatch> KafkaConsumer::Poll(const PollOptions& options) {
   return batch;
 }
 
+void KafkaConsumer::Interrupt() {
+  is_interrupted_ = true;
+  const QueueHandle queue(rd_kafka_queue_get_consumer(client_->get()));
+  rd_kafka_queue_yield(queue.get());
+}
+
 absl::StatusOr<RecordBatch> KafkaConsumer::PollNow(const PollOptions& options) {
-  const absl::Duration deadline = MonotonicNow() + options.timeout;
+  absl::Duration deadline = MonotonicNow() + options.timeout;
   const bool was_away = client_->TakeConnectionLost() || MonotonicNow() - polled_at_ > kUnseen;
   const bool retries = MonotonicNow() >= reassign_at_;
   if (retries) reassign_at_ = absl::InfiniteDuration();
@@ -303,6 +309,7 @@ absl::StatusOr<RecordBatch> KafkaConsumer::PollNow(const PollOptions& options) {
   const bool was_caught_up = CaughtUp();
   Gathered batch;
   while (failure_.ok() && batch.memory->messages.size() < options.records_max && batch.bytes < options.bytes_max) {
+    if (is_interrupted_.exchange(false)) deadline = MonotonicNow();
     const int wait_ms = batch.memory->messages.empty() ? ToMilliseconds(deadline - MonotonicNow()) : 0;
     MessageHandle message(rd_kafka_consumer_poll(client_->get(), wait_ms));
     if (client_->TakeConnectionLost()) {  // what comes now may be of another topic

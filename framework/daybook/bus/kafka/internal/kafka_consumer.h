@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/bus/consumer.h"
+#include "daybook/bus/internal/interruptible.h"
 #include "daybook/bus/kafka/internal/client.h"
 #include "daybook/bus/kafka/internal/handles.h"
 #include "daybook/bus/kafka/internal/kafka_admin.h"
@@ -26,7 +27,7 @@ namespace daybook::bus::internal {
 
 // Consumer over librdkafka's assign and consumer_poll. The driver's thread owns the assignment; a second thread asks
 // for new topics, partitions and leaders, because asking blocks.
-class KafkaConsumer : public Consumer {
+class KafkaConsumer : public Consumer, public Interruptible {
  public:
   // `admin` outlives it.
   static absl::StatusOr<std::unique_ptr<Consumer>> Make(const BusOptions& kafka, const ConsumerOptions& options,
@@ -43,6 +44,7 @@ class KafkaConsumer : public Consumer {
   std::vector<PartitionProgress> Progress() const override;
   bool CaughtUp() const override;
   absl::Status health() const override;
+  void Interrupt() override;
 
  private:
   struct State {
@@ -95,6 +97,7 @@ class KafkaConsumer : public Consumer {
   const std::shared_ptr<Client> client_;
   const ConsumerOptions options_;
   KafkaAdmin& admin_;
+  std::atomic<bool> is_interrupted_ = false;
 
   // Of the driver's thread.
   absl::Duration polled_at_;  // when Poll was last left, monotonic

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
@@ -87,6 +88,8 @@ void KafkaMembership::OnRdRebalance(rd_kafka_t* client, rd_kafka_resp_err_t erro
                                     rd_kafka_topic_partition_list_t* partitions, void* opaque) noexcept {
   KafkaMembership& self = *static_cast<KafkaMembership*>(Client::Of(opaque).owner);
   if (self.has_left_) return self.client_->OweLettingGo();
+  // Otherwise Poll would report the change only after its timeout. It comes last, because other calls reset it.
+  const absl::Cleanup end_poll = [client] { rd_kafka_yield(client); };
   if (error == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
     self.Acquire(partitions);
     return;

@@ -18,6 +18,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
+#include "daybook/bus/internal/interruptible.h"
 #include "daybook/bus/kafka/internal/properties.h"
 #include "daybook/bus/kafka/tests/broker.h"
 #include "daybook/testing/eventually.h"
@@ -138,6 +139,22 @@ TEST(KafkaBusTest, WhoeverWaitsForRecordsSleeps) {
   // A poll that spins through the rest of its last millisecond costs 800 us more with the second timeout.
   const absl::Duration baseline = cost_of_poll(absl::Microseconds(2100));
   EXPECT_LT(cost_of_poll(absl::Microseconds(2900)) - baseline, absl::Microseconds(300));
+}
+
+TEST(KafkaBusTest, AnInterruptionEndsTheCurrentOrNextPoll) {
+  const auto bus = *OpenKafkaBus(Plain());
+  const auto consumer = *bus->NewConsumer({.name = "test"});
+  for (int i = 0; i < 20; ++i) {
+    const std::jthread other([&] { dynamic_cast<internal::Interruptible&>(*consumer).Interrupt(); });
+    EXPECT_TRUE(consumer->Poll({.timeout = absl::Hours(1)}).ok());
+  }
+}
+
+TEST(KafkaBusTest, AnAssignmentEndsAMembersPoll) {
+  const auto bus = *OpenKafkaBus(Plain());
+  ASSERT_EQ(bus->admin().CreateTopic({.topic = "assigned"}, kBrokerLimit), absl::OkStatus());
+  const auto member = *bus->Join({.group = "assigned", .topics = {"assigned"}});
+  EXPECT_TRUE(member->Poll(absl::Hours(1)).value().has_value());
 }
 
 // To a consumer, a topic that is created late looks like a broker that learns of it late.

@@ -83,13 +83,19 @@ class MovingSubscription final : public store::Subscription {
   using Batch = std::vector<store::EventView>;
 
   MovingSubscription(std::shared_ptr<PeerLogs> logs, PartitionId partition, Position from, store::FeedFilter filter)
-      : logs_(std::move(logs)), partition_(partition), filter_(std::move(filter)), next_(std::max(from, Position(1))) {}
+      : logs_(std::move(logs)),
+        partition_(partition),
+        filter_(std::move(filter)),
+        next_(std::max(from, Position(1))),
+        was_local_(logs_->replica(partition_) != nullptr) {}
 
   absl::StatusOr<Batch> NextBatch(const store::BatchLimits& limits, absl::Duration timeout) override {
     page_.reset();
     const absl::Duration deadline = MonotonicNow() + timeout;
     do {
       DAYBOOK_ASSIGN_OR_RETURN(store::Subscription* const local, OpenLocal());
+      const bool has_moved = std::exchange(was_local_, local != nullptr) != (local != nullptr);
+      if (has_moved && !filter_.model.empty()) break;  // a to-do list must add or drop its local rows
       absl::StatusOr<Batch> events = local != nullptr ? local->NextBatch(limits, timeout) : ReadPeer(limits, timeout);
       // An error would stop a read model, whereas other readers retry or have a caller.
       const bool awaits_replacement =
@@ -170,6 +176,7 @@ class MovingSubscription final : public store::Subscription {
 
   // The reader's thread only.
   Position next_;
+  bool was_local_;
   absl::Duration due_;  // of the next request
   std::shared_ptr<PageRequest> request_;
   LogPage page_;  // holds the last batch

@@ -12,6 +12,8 @@ namespace {
 constexpr absl::Duration kLeaderCheckInterval = absl::Milliseconds(100);
 constexpr absl::Duration kEndPollInterval = absl::Milliseconds(250);
 constexpr absl::Duration kIdlePollInterval = absl::Milliseconds(100);
+// Once no peer's log has grown for so long, requests only join the polls for the ends.
+constexpr absl::Duration kRestAfter = absl::Seconds(2);
 constexpr absl::Duration kPollRetryDelay = absl::Milliseconds(100);
 constexpr absl::Duration kPollTimeout = absl::Seconds(10);
 constexpr absl::Duration kQueryTimeout = absl::Seconds(1);
@@ -356,7 +358,9 @@ void PeerLogs::Complete(PageRequest& request, const absl::StatusOr<LogPage>& pag
   if (page.ok() ? (*page)->events().empty() : absl::IsUnavailable(page.status())) {
     request.interval =
         std::max(request.interval, std::min(2 * request.interval + absl::Milliseconds(1), kIdlePollInterval));
-    request.due = MonotonicNow() + request.interval;
+    const absl::Duration now = MonotonicNow();
+    const bool rests = page.ok() && now - grown_at_ > kRestAfter;
+    request.due = now + (rests ? std::max(request.interval, kEndPollInterval) : request.interval);
     log.awaited = std::min(log.awaited, Position(request.query.after()));  // or it would spin on a peer that is behind
     return;
   }
@@ -391,6 +395,7 @@ std::vector<absl::StatusOr<LogPage>> PeerLogs::Call(const std::string& address, 
     const absl::MutexLock lock(&mu_);
     if (!is_stopped_ && options_.clock != nullptr) options_.clock->SetForward(Timestamp::FromMicros(response.now_us()));
     PeerLog& log = logs_[partition.value()];
+    if (Position(page->end()) > log.end) grown_at_ = begun;
     log.end = std::max(log.end, Position(page->end()));
     if (log.address == address) log.end_at_address = std::max(log.end_at_address, Position(page->end()));
     log.heard_at = std::max(log.heard_at, begun);  // a delayed reply says nothing about the time since

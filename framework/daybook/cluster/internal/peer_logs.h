@@ -133,6 +133,7 @@ class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
   const absl::Duration started_at_ = MonotonicNow();
   mutable absl::Mutex mu_;
   bool is_stopped_ ABSL_GUARDED_BY(mu_) = false;
+  absl::Duration grown_at_ ABSL_GUARDED_BY(mu_) = started_at_;  // when any log was last seen to grow
   std::vector<PeerLog> logs_ ABSL_GUARDED_BY(mu_);
   std::map<std::string, std::unique_ptr<Poller>> pollers_ ABSL_GUARDED_BY(mu_);  // by address
   std::jthread watcher_;

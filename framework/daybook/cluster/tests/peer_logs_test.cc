@@ -12,6 +12,7 @@
 #include <memory>
 #include <random>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -181,6 +182,15 @@ TEST_F(PeerLogsTest, ASubscriptionContinuesWhenItsReplicaComesAndGoes) {
   EXPECT_THAT(Next(*subscription), ElementsAre(4));
   subscription->Cancel();
   EXPECT_TRUE(absl::IsCancelled(subscription->NextBatch({}, kLong).status()));
+}
+
+TEST_F(PeerLogsTest, AModelsFeedEndsItsWaitWhenAReplicaComes) {
+  Connect();
+  const auto feed = ours_[0].SubscribeTo(Position(1), {.model = "any"});
+  const std::jthread mover([this] { ours_[0].Use(replicas_[0].log); });
+  EXPECT_THAT(Next(*feed, absl::Hours(1)), ElementsAre());
+  Append(*replicas_[0].log, {"a"});
+  EXPECT_THAT(Next(*feed), ElementsAre(1));
 }
 
 TEST_F(PeerLogsTest, AnUnreachablePartitionIsNamedAndItsSubscriptionsWait) {

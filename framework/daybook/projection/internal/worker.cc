@@ -24,8 +24,10 @@ constexpr absl::Duration kPatience = absl::Minutes(1);
 constexpr absl::Duration kBatchHangs = absl::Seconds(30);
 // How soon a source that could not be reached is tried again.
 constexpr absl::Duration kBetweenAttempts = absl::Milliseconds(500);
-// How soon it notices that a partition can be read, or that its replica has moved.
+// How soon it notices that a partition can be read, or that the files of its replica are gone.
 constexpr absl::Duration kReplicaCheckInterval = absl::Milliseconds(200);
+// While a table's local rows match the replica. The feed ends its wait when the replica comes, or is closed.
+constexpr absl::Duration kSettledReplicaCheckInterval = absl::Seconds(2);
 // How often it looks for requests about parked events, while there are any.
 constexpr absl::Duration kPatienceWhileParked = absl::Milliseconds(50);
 // For projections without a follower or an interval of their own.
@@ -47,6 +49,8 @@ constexpr absl::Duration kMovableWriteInterval = absl::Milliseconds(100);
 constexpr absl::Duration kMovablePatienceWhileKept = absl::Milliseconds(20);
 // A followed table is dormant if no row has changed for this long. It then pauses between batches.
 constexpr absl::Duration kDormantAfter = absl::Seconds(1);
+// For a dormant table with an interval of its own, such as an outbox's. Its batches usually store only a checkpoint.
+constexpr absl::Duration kDormantWriteInterval = absl::Milliseconds(500);
 
 // As the parked events of all logs are kept.
 store::EventView WithPacked(std::size_t log, const store::EventView& event) {
@@ -276,7 +280,10 @@ absl::Status Worker::Loop(PartitionLog& log, const Settings& settings) {
     DAYBOOK_RETURN_IF_ERROR(AnswerRequests());
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_replaying, FollowReplica(log, settings));
     absl::Duration patience = parked_.empty() ? kPatience : kPatienceWhileParked;
-    if (log.shared_events != nullptr) patience = kReplicaCheckInterval;
+    if (log.shared_events != nullptr) {
+      const bool is_settled = log.has_local_rows == (log.movable->replica() != nullptr);
+      patience = is_settled ? kSettledReplicaCheckInterval : kReplicaCheckInterval;
+    }
     if (has_kept) patience = log.movable != nullptr ? kMovablePatienceWhileKept : kPatienceWhileKept;
     const Position end = log.source->end();
     absl::StatusOr<std::vector<store::EventView>> events =
@@ -345,7 +352,9 @@ absl::Status Worker::TakeAndPause(PartitionLog& log, std::span<const store::Even
     status = StoreKept();
   }
   const absl::Duration interval_max = parked_.empty() ? absl::InfiniteDuration() : kPatienceWhileParked;
-  if (status.ok()) board_.Pause(index_ + log.number, std::min(WriteIntervalOf(log), interval_max));
+  absl::Duration interval = WriteIntervalOf(log);
+  if (IsDormant(log) && !follower_->IsWaiting()) interval = std::max(interval, kDormantWriteInterval);
+  if (status.ok()) board_.Pause(index_ + log.number, std::min(interval, interval_max));
   {
     absl::MutexLock lock(&mu_);
     log.is_paused = false;

@@ -20,6 +20,7 @@
 #include "daybook/app/json_calls.h"
 #include "daybook/app/tests/recipes.h"
 #include "daybook/http/testing/client.h"
+#include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
@@ -152,6 +153,27 @@ TEST_F(OutboxTest, WorkThatSucceedsStoresNoEventAndIsNotRepeated) {
   HandleMail();
   Issue("b");
   EXPECT_EQ(Next().call.process_key, "b");
+}
+
+TEST_F(OutboxTest, AnOutboxWithoutWorkFollowsABusyLogAndCatchesUpWhenItRests) {
+  Open();
+  HandleMail();
+  const auto cursor = [this] {
+    return daybook::runtime::internal::OutboxCursors::Read(engine_->store(), "reminders").value().oldest();
+  };
+  const auto append = [this] {
+    EXPECT_TRUE(engine_->executor<Series>().ExecuteAndWait("other", v1::TakeNumber(), {}).ok());
+  };
+  for (int i = 0; i < 200; ++i) append();
+  EXPECT_TRUE(Eventually([&] {
+    append();
+    clock_.Advance(absl::Seconds(1));
+    return cursor().value() > 200;
+  }));
+  append();
+  EXPECT_TRUE(Eventually([&] { return cursor() == engine_->store().DurableWatermark(); }));
+  Issue("a");
+  EXPECT_EQ(Next().call.process_key, "a");
 }
 
 TEST_F(OutboxTest, ItStartsAtTheEndAndSeesTheStateAfterEachEvent) {

@@ -19,6 +19,7 @@ namespace {
 constexpr absl::Duration kOpenTimeMax = absl::Seconds(30);
 constexpr absl::Duration kOpenTimeMin = absl::Seconds(5);  // for old events, as after a restart
 constexpr absl::Duration kCursorInterval = absl::Seconds(1);
+constexpr absl::Duration kIdleCursorInterval = absl::Seconds(10);
 constexpr std::size_t kOpenBytesMax = std::size_t{64} << 20U;
 constexpr std::size_t kFiringMax = 1024;
 constexpr Ticket kCursorTicket = 0;
@@ -60,7 +61,16 @@ void OutboxLane::Advance() {
     cancelling_.erase(ticket);
     Close(ticket);
   }
-  if (MonotonicNow() >= next_store_) StoreCursors();
+  if (MonotonicNow() < next_store_) return;
+  next_store_ = MonotonicNow() + kCursorInterval;
+  if (!CanDeferCursors()) StoreCursors();
+  read_at_last_check_ = read_;
+}
+
+// Each store is a commit. Events without work are cheap to read again, so their cursors wait while the log grows.
+bool OutboxLane::CanDeferCursors() const {
+  return !has_worked_ && !needs_store_ && calls_.empty() && timers_.empty() && read_ != read_at_last_check_ &&
+         setup_.clock.Monotonic() - stored_at_ < kIdleCursorInterval;
 }
 
 void OutboxLane::Finish() {
@@ -79,6 +89,7 @@ bool OutboxLane::IsFull() const { return bytes_ >= kOpenBytesMax; }
 void OutboxLane::TakeNews() {
   const Position end = log_.store().DurableWatermark();
   OutboxReader::News news = reader_.Take();
+  has_worked_ = has_worked_ || !news.work.empty() || !news.holds.empty();
   for (OutboxWork& work : news.work) {
     if (work.erasure) {
       Erase(std::move(work));
@@ -139,6 +150,7 @@ OutboxLane::Open* OutboxLane::Find(Ticket ticket) {
 void OutboxLane::Close(Ticket ticket) {
   Open* const open = Find(ticket);
   if (open == nullptr) return;
+  has_worked_ = true;
   Leave(ticket, *open, open->stage);
   if (open->work.is_resumed()) holds_.Close(open->work);
   bytes_ -= open->work.bytes();
@@ -170,7 +182,8 @@ void OutboxLane::HandOver(Ticket ticket) {
 }
 
 void OutboxLane::StoreCursors() {
-  next_store_ = MonotonicNow() + kCursorInterval;
+  stored_at_ = setup_.clock.Monotonic();
+  has_worked_ = false;
   const auto before_oldest = [this](const std::map<Ticket, Open>& all) {
     return all.empty() ? read_ : all.begin()->second.work.cursor;
   };

@@ -88,6 +88,7 @@ class OutboxLane {
   void StartCall(Ticket ticket, const std::string& destination, OutsideCall call);
   void FailCall(Ticket ticket, Open& open, const absl::Status& error);
 
+  bool CanDeferCursors() const;
   void StoreCursors();
 
   OutboxSetup& setup_;
@@ -96,6 +97,9 @@ class OutboxLane {
   const std::shared_ptr<ResultBox<Ticket>> results_ = std::make_shared<ResultBox<Ticket>>(setup_.waker);
   runtime::internal::OutboxProgress stored_;
   absl::Duration next_store_;
+  absl::Duration stored_at_ = setup_.clock.Monotonic();
+  Position read_at_last_check_;
+  bool has_worked_ = false;   // since the last store
   bool needs_store_ = false;  // the last attempt has failed
 
   Ticket last_ticket_ = 0;

@@ -22,6 +22,9 @@ constexpr std::size_t kHeldAggregatesMax = 10'000;  // each is stored with the c
 constexpr std::size_t kResumedWorkAtOnce = 1024;
 constexpr absl::Duration kHeldRetryInterval = absl::Seconds(1);
 constexpr absl::Duration kHeldRetryTime = absl::Milliseconds(50);  // in each interval
+// After so many batches without work, the reader lets events collect instead of waking for every commit.
+constexpr std::size_t kIdleBatchesMax = 64;
+constexpr absl::Duration kIdlePause = absl::Milliseconds(50);
 
 // Receivers deduplicate by this id, so it can never change. `repeats` counts the event's earlier actions with this
 // name.
@@ -98,7 +101,7 @@ void OutboxReader::Run(const std::stop_token& stop) {
 absl::Status OutboxReader::Follow(const std::stop_token& stop, News& batch) {
   const auto subscription = log_.store().Subscribe(batch.read.Next());
   const std::stop_callback cancel(stop, [&] { subscription->Cancel(); });
-  while (true) {
+  for (std::size_t idle_batches = 0;;) {
     if (!held_.empty()) RetryHeld(stop, batch);
     DAYBOOK_ASSIGN_OR_RETURN(const auto events,
                              subscription->NextBatch({}, held_.empty() ? absl::Minutes(1) : kHeldRetryInterval));
@@ -106,7 +109,10 @@ absl::Status OutboxReader::Follow(const std::stop_token& stop, News& batch) {
       if (event.stream.starts_with(prefix_)) DAYBOOK_RETURN_IF_ERROR(ReadOrHold(event, batch));
       batch.read = event.position;
     }
+    idle_batches = batch.work.empty() && !events.empty() ? idle_batches + 1 : 0;
     Publish(batch);
+    if (idle_batches > kIdleBatchesMax && batch.read >= log_.store().DurableWatermark())
+      daybook::internal::WaitForStop(stop, kIdlePause);
   }
 }
 

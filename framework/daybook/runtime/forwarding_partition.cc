@@ -23,6 +23,8 @@ using Requests = std::vector<std::unique_ptr<internal::Request>>;
 
 // Between two looks at whether the partition has changed hands.
 constexpr absl::Duration kLook = absl::Milliseconds(10);
+// The same while all commands are in flight. They need this thread only after a failover, or at their deadline.
+constexpr absl::Duration kLookInFlight = absl::Milliseconds(100);
 // Before a command is sent to the same owner again.
 constexpr absl::Duration kSameOwnerAgain = absl::Milliseconds(100);
 constexpr absl::Duration kQueueFullRetryAfter = absl::Milliseconds(250);
@@ -177,7 +179,7 @@ void ForwardingPartition::Stop(absl::Duration grace) {
     mu_.AwaitWithTimeout(absl::Condition(this, &ForwardingPartition::IsIdle), grace);
     is_stopping_ = true;
     has_work_.Signal();
-    stops_.Signal();
+    ends_pause_.Signal();
     for (auto& [number, sent] : away_) {
       NoteUnanswered(*sent.request, sent.refusal);
       open.push_back(std::move(sent.request));
@@ -307,7 +309,7 @@ bool ForwardingPartition::WaitsItsTurn(std::unique_ptr<internal::Request>& reque
   if (const auto line = lines_.find(request->stream.text()); line != lines_.end()) {
     next_deadline_ = std::min(next_deadline_, request->options.deadline);
     line->second.push_back(std::move(request));
-    ++in_lines_;
+    if (in_lines_++ == 0) ends_pause_.Signal();
     has_work_.Signal();
     return true;
   }
@@ -396,7 +398,10 @@ void ForwardingPartition::Conclude(Sent sent, absl::StatusOr<CommandOutcome> out
 bool ForwardingPartition::Wait(std::unique_ptr<internal::Request>& request) {
   absl::MutexLock lock(&mu_);
   if (is_stopping_) return false;
-  if (waiting_.empty()) has_work_.Signal();
+  if (waiting_.empty()) {
+    has_work_.Signal();
+    ends_pause_.Signal();
+  }
   waiting_.push_back(std::move(request));
   return true;
 }
@@ -467,7 +472,9 @@ void ForwardingPartition::Run() {
     // A condition that the lock knows would be asked by everybody who lets go of it.
     absl::MutexLock lock(&mu_);
     while (!is_stopping_ && IsIdle()) has_work_.Wait(&mu_);
-    if (!is_stopping_) stops_.WaitWithTimeout(&mu_, kLook);
+    const bool all_in_flight = waiting_.empty() && lines_.empty() && !has_strays_;
+    if (!is_stopping_ && all_in_flight && ends_pause_.WaitWithTimeout(&mu_, kLookInFlight)) continue;
+    if (!is_stopping_) ends_pause_.WaitWithTimeout(&mu_, kLook);
   }
 }
 

@@ -150,7 +150,7 @@ class ForwardingPartition final : public Partition {
   std::vector<std::string> released_ ABSL_GUARDED_BY(mu_);  // streams whose lines the thread has to send
 
   absl::CondVar has_work_;
-  absl::CondVar stops_;
+  absl::CondVar ends_pause_;  // at the stop, and when a command begins to wait
 
   absl::Mutex stop_mu_;  // held by the one who joins
   std::jthread thread_;

@@ -14,6 +14,9 @@ namespace {
 
 // Events collect for this long, unless somebody waits for them.
 constexpr absl::Duration kWriteInterval = absl::Milliseconds(20);
+// The same once no batch has been written, and nobody has waited, for kRestAfter.
+constexpr absl::Duration kRestInterval = absl::Milliseconds(100);
+constexpr absl::Duration kRestAfter = absl::Seconds(2);
 // How often the checkpoints are read: while a request waits for another writer, while that has work, and otherwise.
 constexpr absl::Duration kPollWhileAwaited = absl::Milliseconds(3);
 constexpr absl::Duration kPollWhileBehind = absl::Milliseconds(100);
@@ -157,6 +160,7 @@ absl::Status Model::Step(Connection& database) {
     if (!partition.has_work()) continue;
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_more, partition.WriteBatch(database));
     has_backlog = has_backlog || has_more;
+    active_at_ = MonotonicNow();
     NoteWritten();
     if (!is_blocked_) advanced_at_ms_ = absl::ToInt64Milliseconds(MonotonicNow());
   }
@@ -175,7 +179,9 @@ void Model::NoteWritten() {
 }
 
 void Model::Pause() {
-  const bool is_awaited = progress_->PauseUnlessAwaited(kWriteInterval);
+  const bool rests = MonotonicNow() - active_at_ > kRestAfter;
+  const bool is_awaited = progress_->PauseUnlessAwaited(rests ? kRestInterval : kWriteInterval);
+  if (is_awaited) active_at_ = MonotonicNow();
   if (is_awaited && !std::ranges::all_of(partitions_, &PartitionSync::leads)) {
     checkpoints_due_ = absl::ZeroDuration();
   } else if (std::ranges::any_of(partitions_, &PartitionSync::awaits_leader)) {

@@ -154,6 +154,7 @@ class Model final : public projection::internal::ExternalModel {
   bool is_removed_ = false;
   absl::Duration versions_due_;  // monotonic; zero is at once
   absl::Duration checkpoints_due_;
+  absl::Duration active_at_;  // when it last wrote a batch, or was awaited
 
   mutable absl::Mutex mu_;
   absl::Status waiting_ ABSL_GUARDED_BY(mu_);

@@ -1,4 +1,4 @@
-// The records of a cluster's journal, the batches in them, and a replica's position.
+// The records of a cluster's journal, the batches in them, a replica's position, and the commits of a backup.
 #include <string>
 #include <string_view>
 #include <vector>
@@ -9,6 +9,8 @@
 #include "daybook/cluster/journal_place.h"
 #include "daybook/cluster/journal_record.h"
 #include "daybook/cluster/journal_rules.h"
+#include "daybook/store/internal/commit_buffer.h"
+#include "daybook/store/internal/fields.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/parsers.h"
@@ -75,6 +77,20 @@ bool ParseJournalPlace(std::string_view input) {
   return true;
 }
 
+bool ReplayChain(std::string_view input) {
+  bool is_applied = false;
+  while (const auto commit = store::internal::ConsumeCommit(input)) is_applied = ApplyBatch(commit->batch);
+  return is_applied;
+}
+
+std::string ChainOf(std::string_view batch) {
+  std::string chain;
+  store::internal::AppendTime(chain, Timestamp::FromMicros(1));
+  AppendVarint(chain, 0);
+  AppendLengthPrefixed(chain, batch);
+  return chain;
+}
+
 }  // namespace
 
 std::vector<Entry> Journal() {
@@ -87,7 +103,8 @@ std::vector<Entry> Journal() {
   return {{"journal", FollowJournal, {JournalOf({open, whole}), JournalOf({open, first, first, open, last})}},
           {"record", ParseJournalRecord, {cluster::EncodeRecord(open)}},
           {"batch", ApplyBatch, {bytes}},
-          {"position", ParseJournalPlace, {cluster::EncodePlace({.journal = {"journal"}}).value}}};
+          {"position", ParseJournalPlace, {cluster::EncodePlace({.journal = {"journal"}}).value}},
+          {"chain", ReplayChain, {ChainOf(batch)}}};
 }
 
 }  // namespace daybook::fuzz

@@ -8,6 +8,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
 #include "daybook/base/internal/config_file.h"
+#include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/url.h"
 #include "daybook/bus/internal/retention.h"
 #include "tests/fuzz/input.h"
@@ -82,7 +83,7 @@ bool ParseTime(std::string_view input) {
 }
 
 bool ParseTopicRetention(std::string_view input) {
-  const auto retention = bus::internal::ParseRetention("retention", std::string(input));
+  const auto retention = daybook::internal::ParseRetention("retention", std::string(input));
   return retention.ok() && !bus::internal::RetentionConfig(*retention).empty();
 }
 

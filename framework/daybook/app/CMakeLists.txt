@@ -20,7 +20,7 @@ daybook_module(app
           internal/restart_watch.cc internal/role_settings.cc internal/roles.cc internal/service_parts.cc
           internal/admin/console_routes.cc internal/admin/process_routes.cc internal/admin/status_registry.cc
           internal/admin/upcast_page.cc internal/base64.cc internal/admin/operator_gate.cc internal/flat_json.cc
-          internal/admin/leader_calls.cc internal/engine/peer_channel.cc
+          internal/admin/backup_feed.cc internal/admin/leader_calls.cc internal/engine/peer_channel.cc
           internal/api/authentication.cc internal/lists/external_scan.cc
           internal/api/access_checks.cc internal/api/api.cc internal/api/event_history.cc
           internal/access/access_report.cc internal/access/access_rules.cc internal/access/condition.cc

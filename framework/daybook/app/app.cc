@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/edges.h"
 #include "daybook/app/internal/access/exposures.h"
+#include "daybook/app/internal/admin/backup_feed.h"
 #include "daybook/app/internal/admin/console_routes.h"
 #include "daybook/app/internal/admin/operator_gate.h"
 #include "daybook/app/internal/api/access_checks.h"
@@ -99,6 +100,10 @@ absl::Status Assembly::OpenEngine(app::EngineOptions options, const Extensions& 
   options.parts = &parts;
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Configure(options, host));
   external = options.external_events;
+  app::internal::BackupFeed* feed = nullptr;
+  if (settings.continuous_backup) {
+    DAYBOOK_ASSIGN_OR_RETURN(feed, app::internal::BackupFeed::Add(settings, options, host));
+  }
   host.NoteStartStep("opening the stores");
   auto opened = open_log ? open_log(std::move(options)) : app::Engine::Open(parts, std::move(options));
   if (!opened.ok()) {
@@ -110,7 +115,7 @@ absl::Status Assembly::OpenEngine(app::EngineOptions options, const Extensions& 
   }
   engine = &host.Keep(*std::move(opened));
   host.AtStop([this] { engine->Stop(settings.edges.drain_timeout); });
-  return absl::OkStatus();
+  return feed != nullptr ? feed->Serve(*engine, host) : absl::OkStatus();
 }
 
 absl::Status Assembly::StartEngine(const Extensions& active) {

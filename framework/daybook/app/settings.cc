@@ -8,6 +8,8 @@
 DAYBOOK_FLAG(std::string, data_dir, "Data", "",
              "where events and read models are stored; created if it does not exist");
 DAYBOOK_FLAG(bool, must_exist, "Data", false, "refuse to start if the data directory holds no data");
+DAYBOOK_FLAG(bool, continuous_backup, "Data", false,
+             "keep recent commits in memory for `daybook backup --follow`; only for a single instance");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
              "if another process uses data_dir, wait until it exits instead of failing immediately");
 DAYBOOK_FLAG(double, process_inline_share, "Data", 1,
@@ -60,6 +62,7 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   settings.data_dir = FlagValue(FLAGS_data_dir);
   if (settings.data_dir.empty()) settings.data_dir = service + "-data";
   settings.must_exist = FlagValue(FLAGS_must_exist);
+  settings.continuous_backup = FlagValue(FLAGS_continuous_backup);
   settings.wait_for_data = FlagValue(FLAGS_wait_for_data);
   settings.outcome_retention = FlagValue(FLAGS_outcome_retention);
   if (settings.outcome_retention <= absl::ZeroDuration()) {

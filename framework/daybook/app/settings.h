@@ -39,6 +39,7 @@ struct Settings {
   std::string relocate_from = {};  // a directory to copy into data_dir by this program's placement, instead of serving
   std::string keep_branches = {};  // a file that chooses the branches of split streams for such a copy
   bool print_access = false;       // list the routes with their rules, instead of serving
+  bool continuous_backup = false;  // keep recent commits for `daybook backup --follow`
 
   // Returns settings for tests, with the given directory and free local ports.
   static Settings ForTests(std::string data_dir);

@@ -8,7 +8,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/cluster/internal/fields.h"
+#include "daybook/store/internal/fields.h"
 #include "daybook/store/internal/history.h"
 
 namespace daybook::cluster {
@@ -23,12 +23,12 @@ store::InputPosition EncodePlace(const JournalPlace& place) {
   std::string value(1, static_cast<char>(kPlaceVersion));
   AppendLengthPrefixed(value, place.journal.topic);
   AppendVarint(value, static_cast<std::uint64_t>(place.journal.partition.value()));
-  internal::AppendFixed64(value, place.last.offset.value());
-  internal::AppendTime(value, place.last.timestamp);
+  store::internal::AppendFixed64(value, place.last.offset.value());
+  store::internal::AppendTime(value, place.last.timestamp);
   AppendVarint(value, place.term.epoch.value());
   value.append(place.term.writer.raw());
   AppendVarint(value, place.term.next.value());
-  internal::AppendFixed64(value, place.term.generation.value());
+  store::internal::AppendFixed64(value, place.term.generation.value());
   AppendLengthPrefixed(value, place.term.address);
   return {std::string(kJournalInput), std::move(value)};
 }
@@ -48,7 +48,7 @@ absl::StatusOr<JournalPlace> DecodePlace(std::string_view value) {
                           "--cluster_import to begin a new cluster from it"),
                       "REPLICA_MISMATCH");
   }
-  internal::FieldReader fields(value);
+  store::internal::FieldReader fields(value);
   if (const std::uint8_t version = fields.Byte(); version != kPlaceVersion) {
     return absl::FailedPreconditionError(absl::StrCat("the replica's position in its journal has version ", version,
                                                       ", and this release reads ", kPlaceVersion,

@@ -5,12 +5,12 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/strings.h"
-#include "daybook/cluster/internal/fields.h"
+#include "daybook/store/internal/fields.h"
 
 namespace daybook::cluster {
 namespace {
 
-using internal::FieldReader;
+using store::internal::FieldReader;
 
 constexpr std::uint8_t kRecordVersion = 1;
 constexpr std::uint8_t kOpen = 1;
@@ -21,7 +21,7 @@ void Append(std::string& out, const OpenRecord& open) {
   out.push_back(static_cast<char>(kOpen));
   AppendVarint(out, open.epoch.value());
   out.append(open.writer.raw());
-  internal::AppendFixed64(out, open.generation.value());
+  store::internal::AppendFixed64(out, open.generation.value());
   AppendLengthPrefixed(out, open.address);
 }
 

@@ -14,7 +14,7 @@ daybook_module(erasure
           internal/tracked_log.cc internal/peers/cluster_progress.cc internal/peers/local_replicas.cc
           internal/peers/model_feeds.cc internal/peers/note_store.cc internal/peers/noted_exposures.cc
           internal/peers/peer_readers.cc internal/peers/peer_survey.cc internal/peers/resumed_models.cc
-          internal/peers/roster.cc internal/restore/lost_erasures.cc internal/restore/register_file.cc
+          internal/peers/roster.cc internal/restore/lost_erasures.cc
           internal/restore/restore_guard.cc internal/sweep/admin_pages.cc internal/sweep/exposure_search.cc
           internal/sweep/log_sweep.cc internal/sweep/process_rewrite.cc internal/sweep/purged_erasures.cc
           internal/sweep/readers.cc internal/sweep/report.cc internal/sweep/stream_rewrite.cc internal/sweep/sweeper.cc

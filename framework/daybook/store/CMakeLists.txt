@@ -1,7 +1,7 @@
 daybook_module(store
   HEADERS event_store.h key_value.h movable_log.h memory/memory_event_store.h memory/memory_key_value.h
   SOURCES event_store.cc key_value.cc internal/batch_checks.cc internal/data_layout.cc internal/durable_watermark.cc
-          internal/split_streams.cc
+          internal/split_streams.cc internal/batch_encoding.cc internal/commit_buffer.cc internal/register_file.cc
           internal/history.cc internal/history_file.cc internal/log_subscription.cc memory/memory_event_store.cc
           memory/memory_key_value.cc
   PUBLIC daybook::base
@@ -59,7 +59,7 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES rocks/tests/crc32c_test.cc rocks/tests/fault_file_system_test.cc rocks/tests/format_test.cc
             rocks/tests/log_file_test.cc rocks/tests/memory_index_test.cc rocks/tests/read_ahead_test.cc
             rocks/tests/log_bypass_test.cc rocks/tests/rocks_key_value_test.cc rocks/tests/row_cache_test.cc
-            ${format1_sources}
+            tests/commit_buffer_test.cc ${format1_sources}
     SHARED rocks_event_store_tests SLOW ${rocks_store_slow})
   daybook_test(rocks_store_format2_test SOURCES ${format2_sources} PREFIX format2.
     SHARED rocks_event_store_tests SLOW ${rocks_store_slow})

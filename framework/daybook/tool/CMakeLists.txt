@@ -30,6 +30,14 @@ add_library(daybook_tool_parts STATIC
   backup_history.cc backup_history.h promote_command.cc promote_command.h source_check.cc source_check.h
   resync_command.cc resync_command.h current_events.cc current_events.h erasures_command.cc erasures_command.h
   console_command.cc console_command.h build_environment.cc build_environment.h
+  backup_report.cc backup_report.h backup_source.cc backup_source.h restore_command.cc repository/catalog.cc
+  repository/catalog.h repository/chain_replay.cc repository/chain_replay.h repository/check.cc repository/check.h
+  repository/commit_feed.cc repository/commit_feed.h repository/folder_objects.cc repository/follower.cc
+  repository/follower.h repository/object_store.h repository/prune.cc repository/prune.h repository/rclone_objects.cc
+  repository/repository.cc repository/repository.h repository/restore.cc repository/restore.h
+  repository/restore_plan.cc repository/restore_plan.h repository/scratch_folder.cc repository/scratch_folder.h
+  repository/segment.cc repository/segment.h repository/stored_register.cc repository/stored_register.h
+  repository/upload.cc repository/upload.h
   sagas_command.cc sagas_command.h terminal_text.cc terminal_text.h
   prune_missing_command.cc prune_missing_command.h state_command.cc state_command.h stored_models.cc stored_models.h
   subcommand.cc subcommand.h template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)
@@ -53,7 +61,7 @@ if(DAYBOOK_BUILD_TESTS)
             tests/earlier_release_test.cc tests/events_command_test.cc tests/missing_logs_test.cc
             tests/models_command_test.cc tests/new_command_test.cc tests/project_names_test.cc
             tests/backup_history_test.cc tests/build_environment_test.cc tests/source_check_test.cc
-            tests/promote_command_test.cc tests/subcommand_test.cc
+            tests/promote_command_test.cc tests/repository_test.cc tests/subcommand_test.cc
     DEPS daybook_tool_parts Boost::json daybook::codec protobuf::libprotobuf)
   target_compile_definitions(tool_test PRIVATE DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept")
 endif()

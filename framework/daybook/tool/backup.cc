@@ -1,7 +1,5 @@
 #include "daybook/tool/backup.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -12,17 +10,12 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/history_file.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
-#include "daybook/store/rocks/rocks_event_reader.h"
-#include "daybook/store/rocks/rocks_key_value.h"
-#include "daybook/store/rocks/rocks_verification.h"
 #include "daybook/tool/backup_history.h"
+#include "daybook/tool/backup_source.h"
 #include "daybook/tool/files.h"
 #include "daybook/tool/progress.h"
-#include "daybook/tool/source_check.h"
 
 namespace daybook::tool {
 
@@ -31,97 +24,6 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr std::size_t kBackupFaultsShown = 20;
-constexpr char kDeadLettersFolder[] = "dead-letters";
-
-// Files that hold no data.
-bool IsLeftOut(const fs::path& file) {
-  const std::string name = file.filename().string();
-  return name == "LOCK" || name == "LOG" || name.starts_with("LOG.old") || name.ends_with(".spare") ||
-         name.ends_with(".clearing") || name == kBackupList || name == store::internal::kSomePartitionsFile ||
-         name == store::internal::kBackupTicketFile;
-}
-
-// Everything to back up in a directory, without checksums.
-absl::StatusOr<std::vector<BackedUpFile>> FilesIn(const fs::path& directory) {
-  std::vector<BackedUpFile> files;
-  std::error_code error;
-  auto entry = fs::recursive_directory_iterator(directory, fs::directory_options::follow_directory_symlink, error);
-  for (; !error && entry != fs::recursive_directory_iterator(); entry.increment(error)) {
-    const fs::path& path = entry->path();
-    if (store::internal::SkipLostAndFound(entry)) continue;
-    if (entry.depth() == 0 ? HoldsCopies(path) : IsMovingReplica(path)) entry.disable_recursion_pending();
-    if (!entry->is_regular_file(error) || IsLeftOut(path)) continue;
-    struct stat found = {};
-    if (stat(path.c_str(), &found) != 0) return absl::UnavailableError(path.string() + " cannot be read");
-    files.push_back({path.lexically_relative(directory).string(), static_cast<std::uint64_t>(found.st_size),
-                     found.st_mtim.tv_sec * 1'000'000'000 + found.st_mtim.tv_nsec, ""});
-  }
-  if (error) return absl::UnavailableError(absl::StrCat(directory.string(), ": ", error.message()));
-  return files;
-}
-
-absl::Status Damaged(absl::string_view damage) {
-  return absl::DataLossError(absl::StrCat(
-      damage, ". No backup was made, and the earlier ones are as they were. daybook verify says what to do"));
-}
-
-// The list of a new backup, with the path of its source. It opens every store, which finds most damage outside of
-// tables.
-absl::StatusOr<FoundBackup> DescribeSource(const DataSource& source, const std::string& name) {
-  FoundBackup next = {source.directory(), {source.taken_at(), name, {}, {}}};
-  for (const StoreFolder& store : source.stores()) {
-    if (store.is_log) {
-      next.list.logs.push_back({store.folder});
-    } else {
-      DAYBOOK_RETURN_IF_ERROR(store::ReadRocksKeyValue((source.directory() / store.folder).string()).status());
-    }
-  }
-  DAYBOOK_RETURN_IF_ERROR(AddMarks(next));
-  next.list.consistent = IsConsistent(next);
-  DAYBOOK_ASSIGN_OR_RETURN(next.list.files, FilesIn(source.directory()));
-  return next;
-}
-
-absl::StatusOr<SourceKind> CheckSource(const DataSource& source, const std::string& name) {
-  DAYBOOK_ASSIGN_OR_RETURN(const store::internal::DirectoryCheck check, CompareLogs(source.directory()));
-  DAYBOOK_RETURN_IF_ERROR(RefuseConflicts(check, "No backup was made, and none was removed"));
-  DAYBOOK_RETURN_IF_ERROR(CheckHasAllLogs(source, name,
-                                          "No backup was made. Name the --admin_address of a running instance, which "
-                                          "gets these partitions from its peers"));
-  if (check.is_replica) return SourceKind::kReplica;
-  const auto history = store::internal::ReadHistoryFile(source.directory().string());
-  return history.ok() && history->starts_timeline ? SourceKind::kNotYetStarted : SourceKind::kService;
-}
-
-// The data directory of the service, also if the source is a checkpoint in it.
-fs::path DataDirectoryOf(const DataSource& source) {
-  const fs::path data = fs::weakly_canonical(source.origin());
-  return data.parent_path().filename() == store::kCheckpointsFolder ? data.parent_path().parent_path() : data;
-}
-
-std::string OrderedAt(const std::string& taken_at, const std::vector<FoundBackup>& earlier) {
-  if (earlier.empty() || earlier.back().list.ordered_at < taken_at) return taken_at;
-  const absl::StatusOr<Timestamp> last = ParseTimestamp(earlier.back().list.ordered_at);
-  return last.ok() ? FormatTimestamp(Timestamp::FromMicros(last->micros() + 1)) : taken_at;
-}
-
-// What a damaged table means for its store. It does no harm if a crash has left it and the store does not use it, or if
-// a service makes its rows again.
-absl::Status CheckStoreOf(const std::string& table, const DataSource& source) {
-  std::string damage;
-  store::Verification verification;
-  verification.on_fault = [&](const store::StoreFault& fault) {
-    const bool is_made_again =
-        fault.part == store::StoreFault::Part::kIndex || fault.part == store::StoreFault::Part::kSnapshots;
-    if (damage.empty() && !is_made_again) damage = fault.text;
-  };
-  for (const StoreFolder& store : source.stores()) {
-    if (!table.starts_with(store.folder + "/")) continue;
-    const std::string path = (source.directory() / store.folder).string();
-    store.is_log ? store::VerifyEventStore(path, verification) : store::VerifyKeyValue(path, verification);
-  }
-  return damage.empty() ? absl::OkStatus() : Damaged(damage);
-}
 
 // Adds files to a backup, with as little copying as possible.
 class Copier {
@@ -138,23 +40,6 @@ class Copier {
     DAYBOOK_RETURN_IF_ERROR(CreateFolders((to_ / file.path).parent_path()));
     if (file.path.ends_with(".sst")) return AddTable(file);
     return Copy(file);
-  }
-  // A checkpoint has only stores, so these come from the data directory. A gateway writes a letter before it moves past
-  // the record: copied after the checkpoint, none is missing.
-  absl::Status AddDeadLetters(const fs::path& data, std::vector<BackedUpFile>& files) {
-    std::error_code error;
-    if (!fs::exists(data / kDeadLettersFolder, error) && !error) return absl::OkStatus();
-    DAYBOOK_ASSIGN_OR_RETURN(std::vector<BackedUpFile> letters, FilesIn(data / kDeadLettersFolder));
-    for (BackedUpFile& file : letters) {
-      file.path = absl::StrCat(kDeadLettersFolder, "/", file.path);
-      DAYBOOK_RETURN_IF_ERROR(CreateFolders((to_ / file.path).parent_path()));
-      DAYBOOK_ASSIGN_OR_RETURN(file.bytes, CopyWholeLines(data / file.path, to_ / file.path));
-      Progress progress("checked", file.bytes);
-      DAYBOOK_ASSIGN_OR_RETURN(file.checksum, ChecksumOf(to_ / file.path, progress));
-      copied_ += file.bytes;
-      files.push_back(std::move(file));
-    }
-    return absl::OkStatus();
   }
   std::uint64_t copied_bytes() const { return copied_; }
 
@@ -180,9 +65,7 @@ class Copier {
     } else {
       DAYBOOK_ASSIGN_OR_RETURN(file.checksum, ChecksumOf(to_ / file.path, progress_));
     }
-    // Otherwise damaged backups would take the place of sound ones.
-    const bool is_sound = store::CheckTableFile((to_ / file.path).string()).ok();
-    return is_sound ? absl::OkStatus() : CheckStoreOf(file.path, source_);
+    return CheckTable(to_, file.path, source_);
   }
   absl::Status Copy(BackedUpFile& file) {
     copied_ += file.bytes;
@@ -222,36 +105,6 @@ absl::StatusOr<std::shared_ptr<void>> LockBackups(const fs::path& folder) {
   return lock;
 }
 
-absl::Status AddPeerFiles(DataSource& source, const fs::path& gathered, Backup& made) {
-  PeerFiles wanted = *source.peer_files();
-  std::erase_if(wanted.files, [](const BackedUpFile& file) { return IsLeftOut(file.path); });
-  const std::vector<FoundBackup> earlier = BackupsIn(gathered.parent_path());
-  DAYBOOK_ASSIGN_OR_RETURN(made.copied_bytes,
-                           GatherFiles(wanted, earlier.empty() ? nullptr : &earlier.back(), gathered));
-  return source.SwitchTo(gathered);
-}
-
-absl::Status Rename(const fs::path& from, const fs::path& to) {
-  std::error_code error;
-  fs::rename(from, to, error);
-  if (error) return absl::UnavailableError(absl::StrCat(to.string(), ": ", error.message()));
-  return absl::OkStatus();
-}
-
-absl::Status CheckEmpty(const fs::path& into) {
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(into, error)) {
-    if (store::internal::IsLostAndFound(entry.path())) continue;
-    return absl::FailedPreconditionError(absl::StrCat(into.string(), " is not empty: it holds ",
-                                                      entry.path().filename().string(),
-                                                      ". Name a new folder, and keep this one"));
-  }
-  if (error && error != std::errc::no_such_file_or_directory) {
-    return absl::UnavailableError(absl::StrCat(into.string(), ": ", error.message()));
-  }
-  return absl::OkStatus();
-}
-
 // The service may have acknowledged changes after the backup, so its next start forks the timeline.
 absl::Status WriteRestoredHistory(const FoundBackup& backup, const fs::path& into) {
   if (backup.list.logs.empty()) return absl::OkStatus();
@@ -271,8 +124,10 @@ absl::Status WriteBackup(const DataSource& source, const FoundBackup* last, Back
   Copier copier(source, unfinished, last, made.backup.list.bytes());
   DAYBOOK_RETURN_IF_ERROR(CreateFolders(unfinished));
   for (BackedUpFile& file : made.backup.list.files) DAYBOOK_RETURN_IF_ERROR(copier.Add(file));
-  if (const fs::path data = DataDirectoryOf(source); data != fs::weakly_canonical(source.directory())) {
-    DAYBOOK_RETURN_IF_ERROR(copier.AddDeadLetters(data, made.backup.list.files));
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<BackedUpFile> letters, CopyDeadLetters(source, unfinished));
+  for (BackedUpFile& file : letters) {
+    made.copied_bytes += file.bytes;
+    made.backup.list.files.push_back(std::move(file));
   }
   DAYBOOK_RETURN_IF_ERROR(WriteBackupList(made.backup.list, unfinished));
   DAYBOOK_RETURN_IF_ERROR(SyncFolders(unfinished));
@@ -288,11 +143,7 @@ absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, c
                                   std::optional<std::uint64_t> keep) {
   DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(source.stores(), name));
   const fs::path folder = fs::weakly_canonical(fs::absolute(to));
-  const fs::path inside = folder.lexically_relative(DataDirectoryOf(source));
-  if (!inside.empty() && *inside.begin() != "..") {
-    return absl::FailedPreconditionError(absl::StrCat(to.string(), " is inside ", DataDirectoryOf(source).string(),
-                                                      ". Choose another folder, if possible on another disk"));
-  }
+  DAYBOOK_RETURN_IF_ERROR(CheckIsOutside(source, to));
   if (store::internal::IsInBackup(folder.string())) {
     return absl::FailedPreconditionError(to.string() + " is a backup or inside one. Name the folder of the backups");
   }
@@ -304,22 +155,22 @@ absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, c
   };
   if (source.peer_files() != nullptr) {
     DAYBOOK_ASSIGN_OR_RETURN(lock, LockBackups(folder));
-    DAYBOOK_RETURN_IF_ERROR(Annotate(AddPeerFiles(source, gathered, made), "no backup was made"));
+    const std::vector<FoundBackup> earlier = BackupsIn(folder);
+    DAYBOOK_ASSIGN_OR_RETURN(made.copied_bytes,
+                             AddPeerFiles(source, earlier.empty() ? nullptr : &earlier.back(), gathered));
   }
-  absl::StatusOr<FoundBackup> next = DescribeSource(source, name);
-  if (absl::IsDataLoss(next.status())) return Damaged(next.status().message());
-  DAYBOOK_RETURN_IF_ERROR(next.status());
+  DAYBOOK_ASSIGN_OR_RETURN(FoundBackup next, DescribeSource(source, name));
   DAYBOOK_ASSIGN_OR_RETURN(const SourceKind kind, CheckSource(source, name));
   if (lock == nullptr) {
     DAYBOOK_ASSIGN_OR_RETURN(lock, LockBackups(folder));
   }
 
   const std::vector<FoundBackup> earlier = BackupsIn(folder);
-  DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(*next, kind, earlier));
-  absl::StatusOr<EarlierBackups> split = SplitByHistory(*next, earlier);
-  if (absl::IsDataLoss(split.status())) return Damaged(split.status().message());
+  DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(next, kind, earlier));
+  absl::StatusOr<EarlierBackups> split = SplitByHistory(next, earlier);
+  if (absl::IsDataLoss(split.status())) return SourceIsDamaged(split.status().message());
   DAYBOOK_RETURN_IF_ERROR(split.status());
-  made.backup = {folder / FolderOf(source.taken_at()), std::move(next->list)};
+  made.backup = {folder / FolderOf(source.taken_at()), std::move(next.list)};
   made.backup.list.ordered_at = OrderedAt(source.taken_at(), earlier);
   made.others = std::move(split->others);
   DAYBOOK_RETURN_IF_ERROR(WriteBackup(source, earlier.empty() ? nullptr : &earlier.back(), made));
@@ -339,7 +190,7 @@ absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, c
 
 absl::Status RestoreBackup(const FoundBackup& backup, const fs::path& into) {
   DAYBOOK_RETURN_IF_ERROR(store::internal::CheckIsNoBackup(into.string()));
-  DAYBOOK_RETURN_IF_ERROR(CheckEmpty(into));
+  DAYBOOK_RETURN_IF_ERROR(CheckIsEmpty(into));
   DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> faults, CheckBackup(backup));
   if (!faults.empty()) {
     const std::size_t more = faults.size() - std::min(faults.size(), kBackupFaultsShown);

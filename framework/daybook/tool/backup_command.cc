@@ -1,6 +1,8 @@
 #include "daybook/tool/backup_command.h"
 
+#include <atomic>
 #include <boost/json.hpp>
+#include <csignal>
 #include <cstdint>
 #include <filesystem>
 #include <memory>
@@ -10,15 +12,19 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/status.h"
-#include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/backup.h"
+#include "daybook/tool/backup_report.h"
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/progress.h"
+#include "daybook/tool/repository/follower.h"
+#include "daybook/tool/repository/prune.h"
 
 namespace daybook::tool {
 
@@ -26,58 +32,44 @@ namespace {
 
 constexpr char kBackupUsage[] =
     R"(usage: daybook backup SERVICE FOLDER [--keep=NUMBER] [--json]
+       daybook backup SERVICE REPOSITORY [--init] [--keep_for=TIME] [--follow] [--json]
 
-Makes a backup of a service as a new folder in FOLDER, named after its time. SERVICE is the --admin_address of a running
-service, which keeps running, or the data directory of a stopped one.
+Makes a backup of a service. SERVICE is the --admin_address of a running service, which keeps running, or the data
+directory of a stopped one. In FOLDER, each backup is a new folder, named after its time. A REPOSITORY stores each file
+once. It is rclone:REMOTE:PATH for object storage, or a folder that --init has prepared.
 
   daybook backup 127.0.0.1:9091 /backup/payees
   daybook backup /var/lib/payees /backup/payees --keep=24
+  daybook backup 127.0.0.1:9091 rclone:vault:payees --init
+  daybook backup 127.0.0.1:9091 rclone:vault:payees --follow --keep_for=7d
 
 The backup holds every command that was acknowledged before its time. Files that have not changed since the last backup
-in FOLDER are not copied again. Run it on the machine of the service, as its user or as root.
+are not copied again. Run it on the machine of the service, as its user or as root.
 
 In a cluster, back up a running instance that reaches Kafka. Any other backup of several partitions is still made, but
 is marked as possibly inconsistent. An instance with --copies must be running, and gets the other partitions from its
 peers.
 
 It refuses a log that lacks events of its read models or of the newest backup, unless it was restored or promoted. Give
-each service a folder of its own.
+each service a folder or repository of its own.
 
   --keep=NUMBER   afterwards, remove the oldest backups until this many are left. Backups with data that the new one
                   lacks are kept, and do not count. The last consistent backup is never removed
   --json          print the result as JSON
+
+For a repository:
+
+  --init                    create the repository. Use it only once: a wrong encryption password looks like a new bucket
+  --keep_for=TIME           afterwards, remove what no restore within this time needs, such as 7d; at least a day is kept
+  --accept_timeline=ID      continue the repository with a service that was restored or promoted
+  --erasure_register=FILE   read the service's erasure register here, if its own path does not lead to it
+  --full                    upload every file again, for example after daybook verify has found damage
+  --follow                  keep running, and upload commits every few seconds. The service must be a single instance
+                            with --continuous_backup. SIGTERM or Ctrl-C uploads the last commits, and ends the command
+  --base_every=TIME         with --follow: the time between two base backups, unless the service is idle (default: 1h)
+  --upload_every=TIME       with --follow: how long a commit may wait for its upload (default: 4s)
+  --retry_refusals          with --follow: never exit because of an error, as a Kubernetes sidecar must not
 )";
-
-constexpr char kRestoreUsage[] =
-    R"(usage: daybook restore BACKUP DIRECTORY [--before=TIME] [--json]
-
-Makes a data directory from a backup. BACKUP is a backup, or a folder with several, of which it takes the newest:
-the one with the most events on the newest timeline. DIRECTORY must be empty; it is created if it does not exist.
-
-  daybook restore /backup/payees /var/lib/payees
-  daybook restore /backup/payees /var/lib/payees --before=2026-03-01T12:30:00Z
-  daybook restore /backup/payees/2026-03-01T12-00-00.000000Z /var/lib/payees
-
-The whole backup is checked first. If it is damaged, nothing is written. The service then starts a new timeline, and
-refuses the ETags and consistency tokens of changes that are not in the backup.
-
-  --before=TIME   consider only the backups from before this time
-  --json          print the result as JSON
-)";
-
-boost::json::array LogsOf(const BackupList& list) {
-  boost::json::array logs;
-  for (const BackedUpLog& log : list.logs) logs.push_back({{"folder", log.folder}, {"position", log.last}});
-  return logs;
-}
-
-void WarnOfInconsistency(const FoundBackup& backup, std::ostream& out) {
-  out << "Warning: this backup is " << store::internal::kPossiblyInconsistent
-      << ".\nIt is safe for an instance that rejoins its cluster. For --leave_cluster or --cluster_import, use ";
-  const std::filesystem::path other = LastConsistent(BackupsIn(std::filesystem::absolute(backup.path).parent_path()));
-  if (!other.empty()) out << other.string() << ", or ";
-  out << "a new backup of a running, upgraded instance that reaches Kafka.\n";
-}
 
 void PrintJson(const Backup& made, const std::string& catch_up_error, std::ostream& out) {
   boost::json::array others;
@@ -94,20 +86,8 @@ void PrintJson(const Backup& made, const std::string& catch_up_error, std::ostre
       << "\n";
 }
 
-absl::Status RunBackup(const std::vector<std::string>& arguments, std::ostream& out) {
-  DAYBOOK_ASSIGN_OR_RETURN(const Arguments call, Arguments::Parse("backup", arguments, {"keep=", "json"}));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::uint64_t> keep, call.Number("keep", 1));
-  if (call.words().size() != 2) {
-    return absl::InvalidArgumentError(
-        "name a service and a folder for the backup, as in: daybook backup 127.0.0.1:9091 /backup/payees");
-  }
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source, DataSource::Open(call.words()[0]));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::string catch_up_error, source->CatchUp());
-  DAYBOOK_ASSIGN_OR_RETURN(const Backup made, MakeBackup(*source, call.words()[0], call.words()[1], keep));
-  if (call.Has("json")) {
-    PrintJson(made, catch_up_error, out);
-    return absl::OkStatus();
-  }
+void PrintBackup(const Backup& made, const std::string& catch_up_error, const Arguments& call, std::ostream& out) {
+  if (call.Has("json")) return PrintJson(made, catch_up_error, out);
   const BackupList& list = made.backup.list;
   out << made.backup.path.string() << "\n  " << list.Describe();
   if (IsConsistent(made.backup) && catch_up_error.empty()) out << "; everything acknowledged before " << list.taken_at;
@@ -120,48 +100,93 @@ absl::Status RunBackup(const std::vector<std::string>& arguments, std::ostream& 
   if (!catch_up_error.empty())
     out << "Warning: the backup did not catch up with the journal: " << catch_up_error << "\n";
   if (!IsConsistent(made.backup)) WarnOfInconsistency(made.backup, out);
+}
+
+absl::Status RefuseOptions(const Arguments& call, std::initializer_list<const char*> options, const char* why) {
+  for (const char* const option : options) {
+    if (call.Has(option)) return absl::InvalidArgumentError(absl::StrCat("--", option, " ", why));
+  }
   return absl::OkStatus();
 }
 
-absl::StatusOr<FoundBackup> BackupToRestore(const Arguments& call) {
-  if (IsAdminAddress(call.words()[0])) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        call.words()[0], " is an address. Make a backup of the service with daybook backup, and name that"));
-  }
-  const std::optional<std::string> before = call.Value("before");
-  if (!before) return FindBackup(call.words()[0]);
-  const absl::StatusOr<Timestamp> time = ParseTimestamp(*before);
-  if (time.ok()) return FindBackupBefore(call.words()[0], *time);
-  return absl::InvalidArgumentError(absl::StrCat("--before=", *before, ": give a time, such as 2026-03-01T12:30:00Z"));
+absl::Status BackUpToFolder(const Arguments& call, std::ostream& out) {
+  DAYBOOK_RETURN_IF_ERROR(RefuseOptions(call, {"keep_for", "accept_timeline", "erasure_register", "full"},
+                                        "needs a repository. To create one in an empty folder, add --init"));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::uint64_t> keep, call.Number("keep", 1));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source, DataSource::Open(call.words()[0]));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string catch_up_error, source->CatchUp());
+  DAYBOOK_ASSIGN_OR_RETURN(const Backup made, MakeBackup(*source, call.words()[0], call.words()[1], keep));
+  PrintBackup(made, catch_up_error, call, out);
+  return absl::OkStatus();
 }
 
-absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream& out) {
-  DAYBOOK_ASSIGN_OR_RETURN(const Arguments call, Arguments::Parse("restore", arguments, {"before=", "json"}));
+absl::StatusOr<absl::Duration> IntervalOf(const Arguments& call, const char* option, absl::Duration otherwise) {
+  const std::optional<std::string> text = call.Value(option);
+  if (!text) return otherwise;
+  if (absl::Duration time; absl::ParseDuration(*text, &time) && time > absl::ZeroDuration()) return time;
+  return daybook::internal::ParseRetention(option, *text);
+}
+
+absl::StatusOr<FollowOptions> RepositoryOptionsOf(const Arguments& call) {
+  DAYBOOK_RETURN_IF_ERROR(RefuseOptions(call, {"keep"}, "does not apply to a repository. Use --keep_for, as in 7d"));
+  FollowOptions options = {call.words()[1]};
+  if (call.Has("init")) options.if_empty = Repository::IfEmpty::kCreate;
+  options.upload = {.service = call.words()[0],
+                    .accept_timeline = call.Value("accept_timeline").value_or(""),
+                    .erasure_register = call.Value("erasure_register").value_or(""),
+                    .reuses_files = !call.Has("full")};
+  options.retries_refusals = call.Has("retry_refusals");
+  DAYBOOK_ASSIGN_OR_RETURN(options.keep_for, IntervalOf(call, "keep_for", options.keep_for));
+  DAYBOOK_ASSIGN_OR_RETURN(options.base_every, IntervalOf(call, "base_every", options.base_every));
+  DAYBOOK_ASSIGN_OR_RETURN(options.upload_every, IntervalOf(call, "upload_every", options.upload_every));
+  return options;
+}
+
+absl::Status BackUpToRepository(const Arguments& call, std::ostream& out) {
+  DAYBOOK_ASSIGN_OR_RETURN(const FollowOptions options, RepositoryOptionsOf(call));
+  DAYBOOK_ASSIGN_OR_RETURN(const Repository repository, Repository::Open(options.repository, options.if_empty));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Upload> upload, Upload::Prepare(repository, options.upload));
+  DAYBOOK_ASSIGN_OR_RETURN(Backup made, upload->Finish());
+  const std::string live_chain = upload->place().value_or(store::internal::ChainPlace()).chain;
+  const absl::StatusOr<std::size_t> removed = Prune(repository, {options.keep_for, Clock::System().Now(), live_chain});
+  made.removed = removed.value_or(0);
+  PrintBackup(made, upload->catch_up_error(), call, out);
+  return removed.status();
+}
+
+std::atomic<bool> is_asked_to_stop = false;
+
+absl::Status BackUpContinuously(const Arguments& call, std::ostream& out) {
+  DAYBOOK_RETURN_IF_ERROR(RefuseOptions(call, {"json", "full"}, "cannot be combined with --follow"));
+  DAYBOOK_ASSIGN_OR_RETURN(const FollowOptions options, RepositoryOptionsOf(call));
+  if (!IsAdminAddress(options.upload.service)) {
+    return absl::InvalidArgumentError(
+        "--follow needs a running service. Name its --admin_address, as in 127.0.0.1:9091");
+  }
+  struct sigaction action = {};
+  action.sa_handler = [](int /*signal*/) { is_asked_to_stop = true; };
+  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);  // a second signal ends the program
+  for (const int signal : {SIGTERM, SIGINT}) sigaction(signal, &action, nullptr);
+  return Follow(
+      options, [] { return is_asked_to_stop.load(); }, out);
+}
+
+absl::Status RunBackup(const std::vector<std::string>& arguments, std::ostream& out) {
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const Arguments call,
+      Arguments::Parse("backup", arguments,
+                       {"keep=", "json", "init", "keep_for=", "accept_timeline=", "erasure_register=", "full", "follow",
+                        "base_every=", "upload_every=", "retry_refusals"}));
   if (call.words().size() != 2) {
     return absl::InvalidArgumentError(
-        "name a backup and an empty directory, as in: daybook restore /backup/payees /var/lib/payees");
+        "name a service and a folder for the backup, as in: daybook backup 127.0.0.1:9091 /backup/payees");
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const FoundBackup backup, BackupToRestore(call));
-  const std::string& directory = call.words()[1];
-  DAYBOOK_RETURN_IF_ERROR(RestoreBackup(backup, directory));
-  const bool is_consistent = IsConsistent(backup);
-  if (call.Has("json")) {
-    out << boost::json::serialize(boost::json::object{{"path", directory},
-                                                      {"backup", backup.path.string()},
-                                                      {"taken_at", backup.list.taken_at},
-                                                      {"consistent", is_consistent},
-                                                      {"logs", LogsOf(backup.list)}})
-        << "\n";
-    return absl::OkStatus();
-  }
-  out << backup.path.string() << " is restored: " << backup.list.Describe();
-  if (is_consistent) out << ", everything acknowledged before " << backup.list.taken_at;
-  out << "\nStart the service with --data_dir=" << directory;
-  if (backup.list.logs.size() > 1) out << " --partitions=" << backup.list.logs.size();
-  out << "\nKeep its other settings. If it has no --erasure_register, erasures after the backup are undone "
-         "unnoticed.\n";
-  if (!is_consistent) WarnOfInconsistency(backup, out);
-  return absl::OkStatus();
+  if (call.Has("follow")) return BackUpContinuously(call, out);
+  DAYBOOK_RETURN_IF_ERROR(RefuseOptions(call, {"base_every", "upload_every", "retry_refusals"}, "needs --follow"));
+  // A URL is no folder. Repository::Open says how to name a bucket.
+  const std::string& to = call.words()[1];
+  const bool is_repository = call.Has("init") || Repository::IsNamedBy(to) || absl::StrContains(to, "://");
+  return is_repository ? BackUpToRepository(call, out) : BackUpToFolder(call, out);
 }
 
 }  // namespace
@@ -169,7 +194,5 @@ absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream&
 Subcommand BackupCommand() {
   return {"backup", "copy the data of a service, running or stopped", kBackupUsage, &RunBackup};
 }
-
-Subcommand RestoreCommand() { return {"restore", "make a data directory from a backup", kRestoreUsage, &RunRestore}; }
 
 }  // namespace daybook::tool

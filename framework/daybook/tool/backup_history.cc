@@ -162,8 +162,8 @@ absl::Status CheckTimeline(const FoundBackup& next, SourceKind kind, const Found
   const bool is_abandoned = is_known && !DescendsFrom(next.list, newest.list.timeline());
   if (!is_abandoned && timeline != newest.list.timeline()) return absl::OkStatus();
   if (!is_abandoned && (kind == SourceKind::kReplica || IsAtLeastAsLong(next.list, newest.list))) {
-    // Damage in an earlier backup must not prevent a new one.
-    if (HaveSameHistory(next, newest).value_or(true)) return absl::OkStatus();
+    // Damage in an earlier backup must not prevent a new one. In a repository, only its marks can be compared.
+    if (HaveSameHistory(next, newest).value_or(!newest.is_in_repository)) return absl::OkStatus();
   }
   if (kind == SourceKind::kNotYetStarted) {
     return RefuseBackup(next, "was restored or promoted, and has not begun its new timeline", newest,

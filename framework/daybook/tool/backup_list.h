@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/core/timestamp.h"
+#include "daybook/store/internal/commit_buffer.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/internal/history.h"
 
@@ -26,6 +27,7 @@ struct BackedUpFile {
   std::uint64_t bytes = 0;
   std::int64_t modified = 0;  // nanoseconds since 1970, of the file that was backed up
   std::string checksum;       // as ChecksumOf (files.h)
+  std::string object = {};    // in a repository: the object that holds it
 };
 
 struct BackedUpLog {
@@ -46,6 +48,10 @@ struct BackupList {
   std::map<std::string, std::uint64_t> models = {};  // without a log: the position of each read model
   bool has_marks = false;  // `models` and the logs' marks and timelines are set. Release 0.2.0 did not store them
   std::optional<bool> consistent = std::nullopt;  // see IsConsistent. Releases up to 0.3.0 did not store it
+  // Only in a repository.
+  std::optional<store::internal::ChainPlace> chain = std::nullopt;  // set for the base of a continuous backup
+  std::string erasure_register = {};                                // the service's path for it; "" = it has none
+  std::uint64_t erasures = 0;                                       // entries of the repository's register
 
   std::uint64_t bytes() const;
   std::uint64_t events() const;
@@ -60,11 +66,15 @@ std::string FolderOf(const std::string& taken_at);
 // kNotFound: `folder` is not a backup. kDataLoss: its list is damaged.
 absl::StatusOr<BackupList> ReadBackupList(const std::filesystem::path& folder);
 absl::Status WriteBackupList(const BackupList& list, const std::filesystem::path& folder);
+// The content of such a file. `file` names it in errors.
+absl::StatusOr<BackupList> ParseBackupList(const std::string& text, const std::filesystem::path& file);
+std::string FormatBackupList(const BackupList& list);
 
 // The finished backups in a folder, in the order of `ordered_at`, without those whose list is damaged.
 struct FoundBackup {
   std::filesystem::path path;
   BackupList list;
+  bool is_in_repository = false;  // its stores then cannot be opened
 };
 std::vector<FoundBackup> BackupsIn(const std::filesystem::path& folder);
 
@@ -79,6 +89,9 @@ absl::StatusOr<FoundBackup> FindBackup(const std::filesystem::path& name);
 
 // The newest backup in a folder that was taken by `time`. kNotFound: all are younger. kDataLoss: as above.
 absl::StatusOr<FoundBackup> FindBackupBefore(const std::filesystem::path& folder, Timestamp time);
+
+// kDataLoss if restoring the backup would write outside the new directory.
+absl::Status CheckPaths(const FoundBackup& backup);
 
 // Reads every file and compares it with the list: what is wrong, file by file; empty = the backup is whole.
 absl::StatusOr<std::vector<std::string>> CheckBackup(const FoundBackup& backup);

@@ -240,6 +240,7 @@ DataSource::DataSource(fs::path directory, std::string taken_at)
 absl::StatusOr<std::unique_ptr<DataSource>> DataSource::Open(const std::string& name, std::string_view if_in_use) {
   std::error_code error;
   std::unique_ptr<DataSource> source;
+  DAYBOOK_RETURN_IF_ERROR(store::internal::CheckIsRestored(name));
   if (!fs::exists(name, error)) {
     if (error) return CannotRead(name, error);
     if (!IsAdminAddress(name)) {

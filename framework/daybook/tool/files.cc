@@ -163,6 +163,27 @@ absl::Status CreateFolders(const fs::path& folder) {
   return error ? ErrorAt(folder, error.value()) : absl::OkStatus();
 }
 
+absl::Status Rename(const fs::path& from, const fs::path& to) {
+  std::error_code error;
+  fs::rename(from, to, error);
+  if (error) return absl::UnavailableError(absl::StrCat(to.string(), ": ", error.message()));
+  return absl::OkStatus();
+}
+
+absl::Status CheckIsEmpty(const fs::path& into) {
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(into, error)) {
+    if (store::internal::IsLostAndFound(entry.path())) continue;
+    return absl::FailedPreconditionError(absl::StrCat(into.string(), " is not empty: it holds ",
+                                                      entry.path().filename().string(),
+                                                      ". Name a new folder, and keep this one"));
+  }
+  if (error && error != std::errc::no_such_file_or_directory) {
+    return absl::UnavailableError(absl::StrCat(into.string(), ": ", error.message()));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status SyncFolder(const fs::path& folder) {
   DAYBOOK_ASSIGN_OR_RETURN(const Descriptor opened, Descriptor::Open(folder, O_RDONLY | O_DIRECTORY));
   return opened.Sync();

@@ -37,6 +37,9 @@ absl::StatusOr<std::string> ReadFile(const std::filesystem::path& file);
 
 // Creates a folder and those above it that are missing.
 absl::Status CreateFolders(const std::filesystem::path& folder);
+absl::Status Rename(const std::filesystem::path& from, const std::filesystem::path& to);
+// kFailedPrecondition if the folder exists and holds something.
+absl::Status CheckIsEmpty(const std::filesystem::path& into);
 // Makes the names in a folder durable.
 absl::Status SyncFolder(const std::filesystem::path& folder);
 // The same for all folders below it, too.

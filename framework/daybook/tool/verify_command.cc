@@ -11,16 +11,22 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/internal/split_streams.h"
 #include "daybook/store/rocks/rocks_verification.h"
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/backup_list.h"
+#include "daybook/tool/backup_report.h"
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/files.h"
 #include "daybook/tool/progress.h"
+#include "daybook/tool/repository/check.h"
+#include "daybook/tool/repository/restore.h"
+#include "daybook/tool/repository/scratch_folder.h"
 #include "daybook/tool/source_check.h"
 
 namespace daybook::tool {
@@ -35,14 +41,18 @@ constexpr char kVerifyUsage[] =
     R"(usage: daybook verify SERVICE [--json]
 
 Reads everything that a service has stored, and names what is damaged and what to do. SERVICE is the --admin_address of
-a running service, the data directory of a stopped one, or a backup.
+a running service, the data directory of a stopped one, a backup, or a repository.
 
   daybook verify 127.0.0.1:9091
   daybook verify /backup/payees
+  daybook verify rclone:vault:payees
 
 It checks the checksums of all files, events and rows, that no position or revision is missing, and that the index leads
 to every event. It also checks that the log has the last event that the read models and the directory have recorded, and
 that no stream is split between partitions. It changes nothing. The exit code is 0 if everything is sound, and else 1.
+
+Of a repository, it prints the times that can be restored, and downloads and checks every object. It then restores the
+latest moment below TMPDIR, and checks that data.
 
 The service's own program can also compare its read models with a rebuild: --verify.
 )";
@@ -158,14 +168,11 @@ boost::json::array JsonOf(const store::internal::SplitStreams& splits) {
   return all;
 }
 
-absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& out) {
-  DAYBOOK_ASSIGN_OR_RETURN(const Arguments call, Arguments::Parse("verify", arguments, {"json"}));
-  if (call.words().size() != 1) {
-    return absl::InvalidArgumentError("name a service, as in: daybook verify 127.0.0.1:9091");
-  }
+// `data` is `name`, or its restored copy. `result` gets more members, and is printed with --json.
+absl::Status VerifyData(const Arguments& call, const std::string& data, boost::json::object result, std::ostream& out) {
   const std::string& name = call.words()[0];
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source, DataSource::Open(name));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> files, FaultsOfBackup(name));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source, DataSource::Open(data));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> files, FaultsOfBackup(data));
   DAYBOOK_ASSIGN_OR_RETURN(const store::internal::DirectoryCheck history, CompareLogs(source->directory()));
   std::size_t faults = files.size();
   if (!call.Has("json")) {
@@ -185,7 +192,7 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
       PrintChecked(checked, history.conflicts.empty() && splits.empty() ? "sound" : "no damaged files", out);
     }
   }
-  const absl::StatusOr<FoundBackup> backup = FindBackup(name);
+  const absl::StatusOr<FoundBackup> backup = FindBackup(data);
   if (!call.Has("json") && backup.ok() && !IsConsistent(*backup)) {
     out << "Warning: this backup is " << store::internal::kPossiblyInconsistent << ".\n";
   }
@@ -196,15 +203,14 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
   } else {
     boost::json::array damaged(files.begin(), files.end());
     boost::json::array conflicts(history.conflicts.begin(), history.conflicts.end());
-    out << boost::json::serialize(
-               boost::json::object{{"taken_at", source->taken_at()},
-                                   {"sound", faults == 0 && history.conflicts.empty() && splits.empty()},
-                                   {"conflicts", std::move(conflicts)},
-                                   {"split_streams", JsonOf(splits)},
-                                   {"damaged_files", std::move(damaged)},
-                                   {"logs_elsewhere", boost::json::value_from(source->logs_elsewhere())},
-                                   {"stores", std::move(stores)}})
-        << "\n";
+    result.insert({{"taken_at", source->taken_at()},
+                   {"sound", faults == 0 && history.conflicts.empty() && splits.empty()},
+                   {"conflicts", std::move(conflicts)},
+                   {"split_streams", JsonOf(splits)},
+                   {"damaged_files", std::move(damaged)},
+                   {"logs_elsewhere", boost::json::value_from(source->logs_elsewhere())},
+                   {"stores", std::move(stores)}});
+    out << boost::json::serialize(result) << "\n";
   }
   if (faults == 0 && history.conflicts.empty()) {
     if (splits.empty()) return absl::OkStatus();
@@ -215,6 +221,42 @@ absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& 
   return absl::DataLossError(
       absl::StrCat(name, " is damaged in ", faults, faults == 1 ? " place" : " places",
                    files.empty() ? "" : ", and cannot be restored. Make a new backup, or use another one"));
+}
+
+absl::Status VerifyRepository(const Arguments& call, std::ostream& out) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Repository repository, Repository::Open(call.words()[0]));
+  DAYBOOK_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Read(repository));
+  boost::json::array spans;
+  for (const Span& span : catalog.Spans()) {
+    const std::string from = FormatTimestamp(span.from);
+    const std::string until = FormatTimestamp(span.until);
+    spans.push_back({{"from", from}, {"until", until}});
+    if (!call.Has("json")) out << "covers " << from << (from == until ? "" : " to " + until) << "\n";
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> faults, CheckObjects(repository, catalog));
+  if (!faults.empty()) {
+    const boost::json::object result = {
+        {"spans", spans}, {"sound", false}, {"damaged_files", boost::json::value_from(faults)}};
+    out << (call.Has("json") ? boost::json::serialize(result) : absl::StrJoin(faults, "\n")) << "\n";
+    return absl::DataLossError(absl::StrCat(repository.name(), " is damaged in ", faults.size(),
+                                            faults.size() == 1 ? " place" : " places", ", first: ", faults.front(),
+                                            ". Protect the present data with daybook backup --full"));
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const ScratchFolder scratch, ScratchFolder::Make());
+  const std::filesystem::path data = scratch.path() / "data";
+  DAYBOOK_ASSIGN_OR_RETURN(const Restored restored,
+                           RestoreFromRepository(repository, {.erasure_register = scratch.path() / "erasures"}, data));
+  if (!call.Has("json") && !IsConsistent(restored.backup)) WarnOfInconsistency(restored.backup, out);
+  return VerifyData(call, data, {{"taken_at", FormatTimestamp(restored.until)}, {"spans", spans}}, out);
+}
+
+absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& out) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Arguments call, Arguments::Parse("verify", arguments, {"json"}));
+  if (call.words().size() != 1) {
+    return absl::InvalidArgumentError("name a service, as in: daybook verify 127.0.0.1:9091");
+  }
+  const std::string& name = call.words()[0];
+  return Repository::IsNamedBy(name) ? VerifyRepository(call, out) : VerifyData(call, name, {}, out);
 }
 
 }  // namespace

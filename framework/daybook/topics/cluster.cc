@@ -18,10 +18,10 @@
 #include "daybook/app/internal/startup/store_repair.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
+#include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/internal/retention.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/instance_copy.h"
@@ -197,8 +197,8 @@ class ClusterExtension final : public app::Extension, public app::internal::Stor
           "not be negative");
     }
     options_.copies = static_cast<std::size_t>(copies);
-    DAYBOOK_ASSIGN_OR_RETURN(options_.retention,
-                             bus::internal::ParseRetention("cluster_retention", FlagValue(FLAGS_cluster_retention)));
+    DAYBOOK_ASSIGN_OR_RETURN(
+        options_.retention, daybook::internal::ParseRetention("cluster_retention", FlagValue(FLAGS_cluster_retention)));
     options_.retired_processes =
         absl::StrSplit(FlagValue(FLAGS_cluster_retired), absl::ByAnyChar(", "), absl::SkipEmpty());
     options_.roles = LeaderRolesOf(settings);

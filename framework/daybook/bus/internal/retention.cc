@@ -7,14 +7,16 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/base/internal/parse_retention.h"
 #include "daybook/bus/internal/topic_setup.h"
 
 namespace daybook::bus::internal {
 namespace {
 
-constexpr absl::Duration kRetentionDay = absl::Hours(24);
-constexpr absl::Duration kRetentionMax = absl::Hours(24 * 36'500);  // Kafka writes "never" as -1, or as a huge number
+using daybook::internal::kRetentionDay;
+using daybook::internal::kRetentionMax;
 
+// Kafka writes "never" as -1, or as a huge number.
 std::optional<absl::Duration> DurationSetting(const TopicSpec& topic, const std::string& name) {
   std::int64_t ms = 0;
   if (!absl::SimpleAtoi(ValueInEffect(topic, name), &ms)) return std::nullopt;
@@ -22,20 +24,6 @@ std::optional<absl::Duration> DurationSetting(const TopicSpec& topic, const std:
 }
 
 }  // namespace
-
-absl::StatusOr<absl::Duration> ParseRetention(const std::string& setting, const std::string& text) {
-  if (text.empty()) return absl::InfiniteDuration();
-  absl::Duration retention;
-  if (int days = 0; text.ends_with('d') && absl::SimpleAtoi(text.substr(0, text.size() - 1), &days)) {
-    retention = days * kRetentionDay;
-  } else if (!absl::ParseDuration(text, &retention)) {
-    retention = absl::ZeroDuration();
-  }
-  if (retention >= absl::Seconds(1) && retention <= kRetentionMax) return retention;
-  return absl::InvalidArgumentError(absl::StrCat("--", setting,
-                                                 " must be a time from 1s to 36500d, such as 21d, not \"", text,
-                                                 "\". Leave it empty to keep records for ever"));
-}
 
 TopicConfig RetentionConfig(absl::Duration retention) {
   if (retention == absl::InfiniteDuration()) return {{"retention.ms", "-1"}};

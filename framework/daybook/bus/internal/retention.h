@@ -17,9 +17,6 @@ namespace daybook::bus::internal {
 
 using TopicConfig = std::map<std::string, std::string>;
 
-// Parses the value of a setting: "21d", "36h", or "" for infinite. kInvalidArgument names the setting.
-absl::StatusOr<absl::Duration> ParseRetention(const std::string& setting, const std::string& text);
-
 // Returns retention.ms, and segment.ms if it is finite, because Kafka deletes only whole segments.
 TopicConfig RetentionConfig(absl::Duration retention);
 

@@ -7,15 +7,15 @@
 
 #include "absl/synchronization/notification.h"
 #include "daybook/app/answers.h"
-#include "daybook/erasure/internal/restore/register_file.h"
 #include "daybook/erasure/tests/patients.h"
 #include "daybook/projection/internal/external_model.h"
+#include "daybook/store/internal/register_file.h"
 #include "daybook/subscriptions/serve.h"
 
 namespace daybook::erasure {
 namespace {
 
-using internal::RegisterEntry;
+using store::internal::RegisterEntry;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
@@ -176,7 +176,7 @@ TEST_F(RestoreTest, AServiceCanRepeatLostErasuresItself) {
   Start();
   EXPECT_THAT(History("a"), ::testing::AllOf(HasSubstr("Admitted"), ::testing::Not(HasSubstr(kName))));
   Start();
-  EXPECT_EQ(internal::ReadRegister(PathOf("register")).value().size(), 1U);
+  EXPECT_EQ(store::internal::ReadRegister(PathOf("register")).value().size(), 1U);
   EXPECT_THAT(repeated, ElementsAre("patient/a"));
 }
 
@@ -211,7 +211,7 @@ TEST_F(RestoreTest, ANewRegisterMustBeCreatedByTheOperatorAndIsFilledFromTheLog)
   std::ofstream(options().register_file).close();
   Start();
   Start();
-  EXPECT_THAT(internal::ReadRegister(options().register_file).value(),
+  EXPECT_THAT(store::internal::ReadRegister(options().register_file).value(),
               ElementsAre(::testing::Field(&RegisterEntry::stream, "patient/a")));
 }
 
@@ -227,7 +227,7 @@ TEST_F(RestoreTest, ARegisterThatIsLostOrCutWhileTheServiceRunsIsFilledAgain) {
   for (int cut = 0; cut < 2; ++cut) {
     std::ofstream(PathOf("register")).close();
     EXPECT_EQ(Report().error(), "");
-    EXPECT_EQ(internal::ReadRegister(PathOf("register")).value().size(), 2U);
+    EXPECT_EQ(store::internal::ReadRegister(PathOf("register")).value().size(), 2U);
   }
 }
 
@@ -238,15 +238,15 @@ TEST(RegisterFileTest, SurvivesEditorsAndCutLinesButRefusesOtherDamage) {
   const RegisterEntry first = {"patient/a b", 1'000'000};
   const RegisterEntry added = {"patient/c", 2};
   std::ofstream(path) << edited << "patient/c\t1970-01";
-  EXPECT_THAT(internal::ReadRegister(path).value(), ElementsAre(first));
-  ASSERT_EQ(internal::AppendToRegister(path, {added}), absl::OkStatus());
-  EXPECT_THAT(internal::ReadRegister(path).value(), ElementsAre(first, added));
+  EXPECT_THAT(store::internal::ReadRegister(path).value(), ElementsAre(first));
+  ASSERT_EQ(store::internal::AppendToRegister(path, {added}), absl::OkStatus());
+  EXPECT_THAT(store::internal::ReadRegister(path).value(), ElementsAre(first, added));
   std::ofstream(path) << "patient/a b\t1970-01-01T00:00:01Z";
-  ASSERT_EQ(internal::AppendToRegister(path, {added}), absl::OkStatus());
-  EXPECT_THAT(internal::ReadRegister(path).value(), ElementsAre(first, added));
+  ASSERT_EQ(store::internal::AppendToRegister(path, {added}), absl::OkStatus());
+  EXPECT_THAT(store::internal::ReadRegister(path).value(), ElementsAre(first, added));
   std::ofstream(path) << edited << "patient/c\n";
-  EXPECT_THAT(internal::ReadRegister(path).status().ToString(), HasSubstr("register:4: "));
-  EXPECT_FALSE(internal::ReadRegister(directory.path()).ok());
+  EXPECT_THAT(store::internal::ReadRegister(path).status().ToString(), HasSubstr("register:4: "));
+  EXPECT_FALSE(store::internal::ReadRegister(directory.path()).ok());
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "daybook/base/status.h"
 
 namespace daybook::store::internal {
 namespace {
@@ -112,7 +113,20 @@ void CreatePrivateFolders(const std::filesystem::path& folder, std::error_code& 
 
 bool IsInBackup(const std::string& path) { return EnclosingBackup(path).has_value(); }
 
+absl::Status CheckIsRestored(const std::string& path) {
+  std::error_code error;
+  if (std::filesystem::exists(std::filesystem::path(path) / kRestoringFolder, error)) {
+    return absl::FailedPreconditionError(path + " holds an unfinished restore. Run `daybook restore` again");
+  }
+  if (!path.starts_with("rclone:") && !std::filesystem::exists(std::filesystem::path(path) / kRepositoryFile, error)) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(path, " is a backup repository. Run `daybook restore ", path,
+                                                    " NEW_DIRECTORY`, and use that directory"));
+}
+
 absl::Status CheckIsNoBackup(const std::string& path) {
+  DAYBOOK_RETURN_IF_ERROR(CheckIsRestored(path));
   const std::optional<std::filesystem::path> backup = EnclosingBackup(path);
   if (!backup) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(backup->string(),

@@ -17,11 +17,13 @@ inline constexpr char kEventsFolder[] = "events";
 inline constexpr char kReadModelsFolder[] = "read-models";
 inline constexpr char kSupersededFolder[] = "superseded";  // what `daybook promote` has moved aside
 inline constexpr char kRelocatingFolder[] = "relocating";  // the logs, until --relocate_from has finished
+inline constexpr char kRestoringFolder[] = "restoring";    // exists until a restore from a repository has finished
 inline constexpr char kFoldsFile[] = "folds";
 inline constexpr char kHistoryFile[] = "history";
 inline constexpr char kObsoleteModelsFile[] = "obsolete-models";
 inline constexpr char kQuerySourceFile[] = "query-source";
-inline constexpr char kBackupList[] = "backup.json";  // see docs/internals/formats/backup.md
+inline constexpr char kBackupList[] = "backup.json";                  // see docs/internals/formats/backup.md
+inline constexpr char kRepositoryFile[] = "daybook-repository.json";  // marks a backup repository
 
 // Where the logs are: in "events/0", in "events/0-of-4" to "events/3-of-4", or in "events" of an earlier release.
 struct DataLayout {
@@ -48,8 +50,12 @@ void CreatePrivateFolders(const std::filesystem::path& folder, std::error_code& 
 // backup; a directory that they have used in this way is a data directory.
 bool IsInBackup(const std::string& path);
 
-// kFailedPrecondition if it is. Opening a store for writing changes its files, which ruins a backup.
+// kFailedPrecondition if it is, or if it is a repository or an unfinished restore. Opening a store for writing changes
+// its files, which ruins a backup.
 absl::Status CheckIsNoBackup(const std::string& path);
+
+// kFailedPrecondition if `path` is a repository or an unfinished restore. Neither can even be read as a data directory.
+absl::Status CheckIsRestored(const std::string& path);
 
 }  // namespace daybook::store::internal
 

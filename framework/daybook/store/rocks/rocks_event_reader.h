@@ -64,6 +64,9 @@ class RocksEventReader {
   // `last` is the position of the last event that has the tag.
   absl::Status ForEachTag(absl::FunctionRef<absl::Status(std::string_view tag, Position last)> each) const;
 
+  // A row that describes the log's files, such as "erasure/register" (docs/internals/formats/erasure.md).
+  absl::StatusOr<std::optional<std::string>> FindNote(std::string_view key) const;
+
   // As in EventStore.
   absl::StatusOr<std::optional<std::string>> FindInputPosition(std::string_view source) const;
   std::unique_ptr<EventCursor> ReadAll(Position from) const;

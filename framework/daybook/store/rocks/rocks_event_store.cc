@@ -224,6 +224,9 @@ absl::Status RocksEventStore::Commit(const Batch& batch, const Appended& appende
     return first_damage_.Report(error);
   }
   marker_.Synced(rows_);
+  // The batch is buffered before anything can read it, so a cause precedes its effects in other partitions.
+  const bool buffers_late = commit_buffer_ != nullptr && SeededBug("buffered_after_visible");
+  if (commit_buffer_ != nullptr && !buffers_late) commit_buffer_->Add(options_.partition, batch, appended);
   DAYBOOK_RETURN_IF_ERROR(AddToMemory(commit, batch, appended));
   directory_.Update(new_heads_);
   commit_ = commit;
@@ -231,6 +234,7 @@ absl::Status RocksEventStore::Commit(const Batch& batch, const Appended& appende
   log_end_ = appended.last;
   if (is_synced()) mark_->Set(commit.number);
   watermark_->Advance(appended.last);
+  if (buffers_late) commit_buffer_->Add(options_.partition, batch, appended);
   return absl::OkStatus();
 }
 

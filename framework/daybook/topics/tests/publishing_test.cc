@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/event_record.h"
@@ -584,7 +585,7 @@ TEST_F(PublishingTest, ACopyOnATopicHasTheLifetimeThatTheBrokersReport) {
     return topics::internal::CopyOnTopics(bus_->admin(), "", {"missing", topic}, "").lifetime();
   };
   const absl::Duration day = absl::Hours(24);
-  EXPECT_EQ(lifetime(bus::internal::RetentionConfig(bus::internal::ParseRetention("", "21d").value())), 22 * day);
+  EXPECT_EQ(lifetime(bus::internal::RetentionConfig(daybook::internal::ParseRetention("", "21d").value())), 22 * day);
   EXPECT_EQ(lifetime({{"retention.ms", "-1"}}), absl::InfiniteDuration());
   EXPECT_EQ(lifetime({{"retention.ms", "5"}}), std::nullopt);
   EXPECT_EQ(lifetime({{"cleanup.policy", "compact"}, {"max.compaction.lag.ms", "86400000"}, {"retention.ms", "5"}}),
@@ -592,7 +593,7 @@ TEST_F(PublishingTest, ACopyOnATopicHasTheLifetimeThatTheBrokersReport) {
   EXPECT_EQ(lifetime({{"cleanup.policy", "compact"}, {"max.compaction.lag.ms", "9223372036854775807"}}),
             absl::InfiniteDuration());
   for (const char* const wrong : {"21", "0d", "-1d", "d", "inf", "10ms"}) {
-    EXPECT_FALSE(bus::internal::ParseRetention("", wrong).ok()) << wrong;
+    EXPECT_FALSE(daybook::internal::ParseRetention("", wrong).ok()) << wrong;
   }
 }
 

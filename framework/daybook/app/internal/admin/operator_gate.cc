@@ -26,6 +26,7 @@ namespace {
 AdminLevel LevelOfRoute(const http::Router::Route& route) {
   if (route.path_template == "/checkpoints" || route.path_template == "/checkpoints/{name}")
     return AdminLevel::kCheckpoint;
+  if (route.path_template.starts_with("/continuous_backup/")) return AdminLevel::kBackupFeed;
   const bool reads = route.method == http::Method::kGet || route.method == http::Method::kHead;
   return reads ? AdminLevel::kView : AdminLevel::kAction;
 }
@@ -47,7 +48,7 @@ class AuditLog {
       if (!IsDue(caller != nullptr ? absl::StrCat(reason, " ", method, route, " ", name) : reason)) return;
       Log(level_(), "admin request refused",
           {{"method", method}, {"route", route}, {"reason", reason}, {"peer", peer}, {"caller", name}});
-    } else if (level != AdminLevel::kData) {
+    } else if (level != AdminLevel::kData && level != AdminLevel::kBackupFeed) {
       Log(level_(), "admin action requested",
           {{"method", method},
            {"target", std::string(request.target())},
@@ -131,7 +132,7 @@ absl::Status CheckLevel(const Caller& caller, const AdminRoles& roles, AdminLeve
   const bool acts = caller.roles.Contains(roles.action);
   if (level == AdminLevel::kView) return sees_data || acts ? absl::OkStatus() : CheckRoles(caller, {roles.view});
   // The daybook command uses a checkpoint both to read events and to make a backup.
-  if (level == AdminLevel::kCheckpoint && acts) return absl::OkStatus();
+  if ((level == AdminLevel::kCheckpoint || level == AdminLevel::kBackupFeed) && acts) return absl::OkStatus();
   if (level != AdminLevel::kAction) return CheckRoles(caller, {roles.data});
   DAYBOOK_RETURN_IF_ERROR(CheckRoles(caller, {roles.action}));
   return CheckMayWrite(caller);

@@ -9,14 +9,14 @@
 // Decides who may use the admin address, and writes the audit log. Thread safety: free functions.
 //
 // Invariants:
-//   1. Every action is logged. Reads of data and refusals are logged once a minute for each caller and route, and
-//      refusals of unknown callers once a minute for each reason.
+//   1. Every action is logged. Reads of data or of the backup feed, and refusals, are logged once a minute for each
+//      caller and route, and refusals of unknown callers once a minute for each reason.
 //   2. Those reads and refusals name the route's template, because a path or a query can hold personal data.
 //   3. With admin roles, no log level hides a line.
 namespace daybook::app::internal {
 
 // What a route does. Its method and path decide that, and LocalOnly marks the routes that show data.
-enum class AdminLevel { kView, kData, kCheckpoint, kAction };
+enum class AdminLevel { kView, kData, kCheckpoint, kBackupFeed, kAction };
 
 // Returns OK, or a refusal that names what the caller lacks.
 absl::Status CheckLevel(const Caller& caller, const AdminRoles& roles, AdminLevel level);

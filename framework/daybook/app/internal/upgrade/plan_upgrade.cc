@@ -65,6 +65,7 @@ absl::StatusOr<ScratchData> OpenScratchData(const std::string& directory) {
 
 // The names of backups start with their times.
 absl::StatusOr<std::string> FindBackupToPlan(const std::string& name) {
+  DAYBOOK_RETURN_IF_ERROR(store::internal::CheckIsRestored(name));
   if (DataLayout::Read(name).has_log) return name;
   std::string newest;
   std::error_code error;

@@ -18,7 +18,10 @@
 namespace daybook::erasure::internal {
 namespace {
 
+using store::internal::AppendToRegister;
+using store::internal::CreateRegister;
 using store::internal::kRegisterNote;
+using store::internal::ReadRegister;
 
 constexpr std::size_t kWatchedPerUpdate = 200;
 

@@ -16,10 +16,12 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/engine.h"
 #include "daybook/erasure/internal/erasure_list.h"
-#include "daybook/erasure/internal/restore/register_file.h"
 #include "daybook/erasure/internal/rules.h"
+#include "daybook/store/internal/register_file.h"
 
 namespace daybook::erasure::internal {
+
+using RegisterEntry = store::internal::RegisterEntry;
 
 // What the log has of a registered erasure.
 enum class Presence {

@@ -112,7 +112,9 @@ absl::StatusOr<std::vector<DataCopy>> CopiesOfEngine(app::Engine& engine, absl::
   std::vector<DataCopy> copies = {
       FixedCopy("rejections in stored outcomes", outcome_retention * kOutcomeLifetimeFactor),
       FixedCopy("spill file of the state cache", kSpillLifetime),
-      FixedCopy("backups", std::nullopt, "Delete the backups that were taken before the sweep."),
+      FixedCopy("backups", std::nullopt,
+                "Delete the backups that were taken before the sweep. A repository's segments also hold erased values, "
+                "until --keep_for removes them."),
       FixedCopy(engine.has_whole_log() ? "other instances, gateways and query services" : "gateways and query services",
                 std::nullopt, "Each sweeps its own data directory. Run `daybook erasures` on each."),
       FixedCopy("subscribers, partners and source databases", std::nullopt,

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -10,8 +11,10 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/text_file.h"
 #include "daybook/base/status.h"
 #include "daybook/store/movable_log.h"
+#include "daybook/store/rocks/internal/commit_tap.h"
 #include "daybook/store/rocks/internal/committed_mark.h"
 #include "daybook/store/rocks/internal/live_files.h"
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
@@ -26,6 +29,18 @@ absl::Status RocksEventStore::BetweenBatches(absl::FunctionRef<absl::Status(cons
   absl::MutexLock snapshots(&snapshot_mu_);
   DAYBOOK_RETURN_IF_ERROR(poison_.Check());  // otherwise the files may end with a batch that nobody knows of
   return look(commit_);
+}
+
+void RocksEventStore::SetCommitBuffer(std::shared_ptr<CommitBuffer> buffer) {
+  absl::MutexLock lock(&write_mu_);
+  commit_buffer_ = std::move(buffer);
+}
+
+absl::Status BufferCommits(EventStore& log, std::shared_ptr<CommitBuffer> buffer) {
+  auto* const store = dynamic_cast<RocksEventStore*>(&log);
+  if (store == nullptr) return absl::UnimplementedError("only a log on disk can be backed up continuously");
+  store->SetCommitBuffer(std::move(buffer));
+  return absl::OkStatus();
 }
 
 absl::Status RocksKeyValue::BetweenBatches(absl::FunctionRef<absl::Status()> look) {
@@ -53,13 +68,14 @@ struct RowsCopy {
 };
 
 // Lists the files of all logs from the `next` one on, while none of them is written to.
-absl::Status ListTogether(std::vector<LogCopy>& logs, std::size_t next) {
+absl::Status ListTogether(std::vector<LogCopy>& logs, std::size_t next, std::optional<ChainPlace>& place) {
   if (next < logs.size()) {
     return logs[next].store->BetweenBatches([&](const CommitRow& last) {
       logs[next].last = last;
-      return ListTogether(logs, next + 1);
+      return ListTogether(logs, next + 1, place);
     });
   }
+  if (!logs.empty() && logs[0].store->commit_buffer() != nullptr) place = logs[0].store->commit_buffer()->End();
   for (LogCopy& log : logs) DAYBOOK_RETURN_IF_ERROR(log.files.List());
   return absl::OkStatus();
 }
@@ -129,7 +145,8 @@ absl::StatusOr<Checkpoint> MakeCheckpoint(const std::vector<OpenStore>& stores, 
   for (internal::LogCopy& log : logs) DAYBOOK_RETURN_IF_ERROR(log.files.Hold());
   Checkpoint made;
   const absl::Duration begun = MonotonicNow();
-  DAYBOOK_RETURN_IF_ERROR(internal::ListTogether(logs, 0));
+  std::optional<internal::ChainPlace> place;
+  DAYBOOK_RETURN_IF_ERROR(internal::ListTogether(logs, 0, place));
   made.writers_waited = MonotonicNow() - begun;
 
   std::error_code error;
@@ -145,6 +162,10 @@ absl::StatusOr<Checkpoint> MakeCheckpoint(const std::vector<OpenStore>& stores, 
   }
   for (const internal::RowsCopy& rows : tables) {
     DAYBOOK_RETURN_IF_ERROR(rows.files.CopyTo(absl::StrCat(directory, "/", rows.folder)));
+  }
+  if (place) {
+    const std::string file = absl::StrCat(directory, "/", internal::kChainPlaceFile);
+    DAYBOOK_RETURN_IF_ERROR(daybook::internal::ReplaceFile(file, place->ToString()));
   }
   std::move(remove).Cancel();
   return made;

@@ -51,6 +51,7 @@ struct RocksEventReader::Impl {
   absl::Status Located(const absl::Status& error) const;
   absl::StatusOr<std::string> Row(Family family, std::string_view key) const;
   absl::StatusOr<std::uint64_t> Number(std::string_view key) const;
+  absl::StatusOr<std::optional<std::string>> SealedMetaRow(const std::string& key, const char* what) const;
   absl::StatusOr<StreamHead> StoredHead(std::string_view stream) const;
   std::unique_ptr<rocksdb::Iterator> Rows(Family family) const;
   // Calls `add` with each stream's name and number of events.
@@ -114,6 +115,16 @@ absl::StatusOr<std::uint64_t> RocksEventReader::Impl::Number(std::string_view ke
   const std::optional<std::uint64_t> number = internal::ParseNumberValue(key, value);
   if (!number) return absl::DataLossError(absl::StrCat("the row \"", ToAbsl(key), "\" is damaged"));
   return *number;
+}
+
+absl::StatusOr<std::optional<std::string>> RocksEventReader::Impl::SealedMetaRow(const std::string& key,
+                                                                                 const char* what) const {
+  const absl::StatusOr<std::string> value = Row(Family::kMeta, key);
+  if (absl::IsNotFound(value.status())) return std::optional<std::string>();
+  if (!value.ok()) return Located(value.status());
+  const std::optional<std::string_view> content = internal::OpenSeal(key, *value);
+  if (!content) return absl::DataLossError(absl::StrCat(path, ": ", what, " is damaged"));
+  return std::optional<std::string>(*content);
 }
 
 absl::StatusOr<StreamHead> RocksEventReader::Impl::StoredHead(std::string_view stream) const {
@@ -262,14 +273,12 @@ PartitionId RocksEventReader::partition() const { return impl_->partition; }
 WriterEpoch RocksEventReader::epoch() const { return impl_->epoch; }
 Position RocksEventReader::end() const { return impl_->end; }
 
+absl::StatusOr<std::optional<std::string>> RocksEventReader::FindNote(std::string_view key) const {
+  return impl_->SealedMetaRow(internal::MetaNoteKey(key), "a note");
+}
+
 absl::StatusOr<std::optional<std::string>> RocksEventReader::FindInputPosition(std::string_view source) const {
-  const std::string key = internal::MetaInputKey(source);
-  const absl::StatusOr<std::string> value = impl_->Row(Family::kMeta, key);
-  if (absl::IsNotFound(value.status())) return std::optional<std::string>();
-  if (!value.ok()) return impl_->Located(value.status());
-  const std::optional<std::string_view> position = internal::OpenSeal(key, *value);
-  if (!position) return absl::DataLossError(absl::StrCat(impl_->path, ": an input's position is damaged"));
-  return std::optional<std::string>(*position);
+  return impl_->SealedMetaRow(internal::MetaInputKey(source), "an input's position");
 }
 
 std::unique_ptr<EventCursor> RocksEventReader::ReadAll(Position from) const {

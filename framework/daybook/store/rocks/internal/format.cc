@@ -285,6 +285,8 @@ std::optional<DeadlineRow> ParseDeadline(std::string_view key, std::string_view 
 
 std::string MetaInputKey(std::string_view source) { return std::string("input/").append(source); }
 
+std::string MetaNoteKey(std::string_view key) { return std::string("note/").append(key); }
+
 std::string NumberValue(std::string_view key, std::uint64_t number) {
   std::string value;
   AppendBigEndian64(value, number);

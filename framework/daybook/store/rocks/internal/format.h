@@ -120,6 +120,7 @@ inline constexpr std::string_view kMetaEpoch = "epoch";
 inline constexpr std::string_view kMetaCommit = "commit";
 inline constexpr std::string_view kIndexMark = "\x01";  // before every stream
 std::string MetaInputKey(std::string_view source);
+std::string MetaNoteKey(std::string_view key);
 std::string NumberValue(std::string_view key, std::uint64_t number);
 std::optional<std::uint64_t> ParseNumberValue(std::string_view key, std::string_view value);
 void SetCommitValue(const CommitRow& row, std::string& value, std::string_view key = kMetaCommit);

@@ -15,8 +15,6 @@
 namespace daybook::store::internal {
 namespace {
 
-constexpr std::string_view kNotePrefix = "note/";
-
 absl::StatusOr<RocksEventStore*> OnDisk(EventStore& log) {
   auto* const store = dynamic_cast<RocksEventStore*>(&log);
   if (store == nullptr || store->format() == 1) {
@@ -24,8 +22,6 @@ absl::StatusOr<RocksEventStore*> OnDisk(EventStore& log) {
   }
   return store;
 }
-
-std::string NoteKey(std::string_view key) { return absl::StrCat(ToAbsl(kNotePrefix), ToAbsl(key)); }
 
 }  // namespace
 
@@ -156,7 +152,7 @@ absl::Status WriteNotes(EventStore& log, const NoteChanges& notes) {
   DAYBOOK_ASSIGN_OR_RETURN(RocksEventStore* const store, OnDisk(log));
   return store->WriteRows([&](rocksdb::WriteBatch& rows) {
     for (const auto& [name, note] : notes) {
-      const std::string key = NoteKey(name);
+      const std::string key = MetaNoteKey(name);
       std::string value = note.value_or("");
       AppendSeal(key, value);
       DAYBOOK_RETURN_IF_ERROR(FromRocks(note ? rows.Put(key, value) : rows.Delete(key), "staging a note"));
@@ -168,7 +164,7 @@ absl::Status WriteNotes(EventStore& log, const NoteChanges& notes) {
 absl::Status ReadNotes(EventStore& log, std::string_view prefix, absl::FunctionRef<bool(std::string_view)> visit) {
   DAYBOOK_ASSIGN_OR_RETURN(RocksEventStore* const store, OnDisk(log));
   const std::string& path = store->database().GetName();
-  const std::string first = NoteKey(prefix);
+  const std::string first = MetaNoteKey(prefix);
   const std::unique_ptr<rocksdb::Iterator> rows(store->database().NewIterator(Reading()));
   for (rows->Seek(first); rows->Valid() && rows->key().starts_with(first); rows->Next()) {
     const std::optional<std::string_view> value = OpenSeal(ToView(rows->key()), ToView(rows->value()));

@@ -17,6 +17,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/store/event_store.h"
+#include "daybook/store/internal/commit_buffer.h"
 #include "daybook/store/internal/durable_watermark.h"
 #include "daybook/store/rocks/internal/committed_mark.h"
 #include "daybook/store/rocks/internal/cursors.h"
@@ -69,6 +70,11 @@ class RocksEventStore : public EventStore {
 
   // Calls `look` with the last batch while nothing is written. kUnavailable, without a call, if the store is poisoned.
   absl::Status BetweenBatches(absl::FunctionRef<absl::Status(const CommitRow& last)> look);
+
+  // For commit_tap.h.
+  void SetCommitBuffer(std::shared_ptr<CommitBuffer> buffer);
+  // Returns null if there is none. Precondition: called inside BetweenBatches.
+  CommitBuffer* commit_buffer() const ABSL_NO_THREAD_SAFETY_ANALYSIS { return commit_buffer_.get(); }
 
   // For log_rewrite.h. Precondition: format 2.
   absl::Status DeleteTags(const TagPositions& tags);
@@ -233,6 +239,7 @@ class RocksEventStore : public EventStore {
   absl::Mutex log_mu_;
   std::atomic<bool> log_failed_ = false;  // a write to the log, in an unsynced store
   std::optional<CommittedMark> mark_ ABSL_GUARDED_BY(write_mu_);
+  std::shared_ptr<CommitBuffer> commit_buffer_ ABSL_GUARDED_BY(write_mu_);
   CommitRow commit_ ABSL_GUARDED_BY(write_mu_);
   WriterEpoch epoch_ ABSL_GUARDED_BY(write_mu_);
   Position log_end_ ABSL_GUARDED_BY(write_mu_);

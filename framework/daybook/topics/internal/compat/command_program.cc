@@ -22,6 +22,8 @@
 
 DAYBOOK_FLAG(std::string, data_dir, "Data", "", "where the log is stored; created if it does not exist");
 DAYBOOK_FLAG(bool, must_exist, "Data", false, "refuse to start if the data directory holds no data");
+DAYBOOK_FLAG(bool, continuous_backup, "Data", false,
+             "keep recent commits in memory for `daybook backup --follow`; only for a single instance");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
              "if another process uses data_dir, wait until it exits instead of failing immediately");
 DAYBOOK_FLAG(
@@ -62,6 +64,7 @@ absl::StatusOr<CommandSettings> ReadCommandSettings(const std::string& program, 
   side.data_dir = FlagValue(FLAGS_data_dir);
   side.outcome_retention = FlagValue(FLAGS_outcome_retention);
   settings.must_exist = FlagValue(FLAGS_must_exist);
+  settings.continuous_backup = FlagValue(FLAGS_continuous_backup);
   settings.accept_schema_changes = FlagValue(FLAGS_accept_schema_changes);
   settings.edges.drain_timeout = role.drain_timeout;
   settings.edges.admin_address = FlagValue(FLAGS_admin_address);

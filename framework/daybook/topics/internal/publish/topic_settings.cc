@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "daybook/base/config.h"
+#include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter_replay.h"
-#include "daybook/bus/internal/retention.h"
 #include "daybook/topics/internal/publish/forget_positions.h"
 #include "daybook/topics/kafka_settings.h"
 
@@ -75,10 +75,10 @@ absl::StatusOr<TopicSettings> ReadTopicSettings(const CommandService& service) {
   if (side.replication < 0 || side.replication > 32) return absl::InvalidArgumentError("--replication must be 0 to 32");
   TopicRetention& retention = settings.role.stages.retention;
   DAYBOOK_ASSIGN_OR_RETURN(retention.events,
-                           bus::internal::ParseRetention("events_retention", FlagValue(FLAGS_events_retention)));
+                           daybook::internal::ParseRetention("events_retention", FlagValue(FLAGS_events_retention)));
   DAYBOOK_ASSIGN_OR_RETURN(
       retention.dead_letters,
-      bus::internal::ParseRetention("dead_letter_retention", FlagValue(FLAGS_dead_letter_retention)));
+      daybook::internal::ParseRetention("dead_letter_retention", FlagValue(FLAGS_dead_letter_retention)));
   const int in_flight_max = FlagValue(FLAGS_in_flight_max);
   if (in_flight_max < 1 || in_flight_max > 1'000'000) {
     return absl::InvalidArgumentError("--in_flight_max must be 1 to 1000000");

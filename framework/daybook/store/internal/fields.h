@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CLUSTER_INTERNAL_FIELDS_H_
-#define DAYBOOK_CLUSTER_INTERNAL_FIELDS_H_
+#ifndef DAYBOOK_STORE_INTERNAL_FIELDS_H_
+#define DAYBOOK_STORE_INTERNAL_FIELDS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -10,8 +10,9 @@
 #include "daybook/core/timestamp.h"
 #include "daybook/core/uuid.h"
 
-// The fields of the journal's records and places. Numbers are varints; a text follows its length.
-namespace daybook::cluster::internal {
+// The fields of encoded batches, and of the journal's records and places.
+// Numbers are varints; a text follows its length.
+namespace daybook::store::internal {
 
 inline void AppendFixed64(std::string& out, std::int64_t value) {
   AppendBigEndian64(out, static_cast<std::uint64_t>(value));
@@ -74,6 +75,6 @@ class FieldReader {
   bool ok_ = true;
 };
 
-}  // namespace daybook::cluster::internal
+}  // namespace daybook::store::internal
 
-#endif  // DAYBOOK_CLUSTER_INTERNAL_FIELDS_H_
+#endif  // DAYBOOK_STORE_INTERNAL_FIELDS_H_

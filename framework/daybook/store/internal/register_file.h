@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_ERASURE_INTERNAL_RESTORE_REGISTER_FILE_H_
-#define DAYBOOK_ERASURE_INTERNAL_RESTORE_REGISTER_FILE_H_
+#ifndef DAYBOOK_STORE_INTERNAL_REGISTER_FILE_H_
+#define DAYBOOK_STORE_INTERNAL_REGISTER_FILE_H_
 
 #include <compare>
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 // The erasure register: a text file with one line for each erasing event (docs/internals/formats/erasure.md).
 // Thread safety: free functions. Several processes may append to one file.
-namespace daybook::erasure::internal {
+namespace daybook::store::internal {
 
 struct RegisterEntry {
   std::string stream;
@@ -29,6 +29,6 @@ absl::Status CreateRegister(const std::string& path);
 // Durably appends to an existing register. Without entries, it only checks that the file is writable.
 absl::Status AppendToRegister(const std::string& path, const std::vector<RegisterEntry>& entries);
 
-}  // namespace daybook::erasure::internal
+}  // namespace daybook::store::internal
 
-#endif  // DAYBOOK_ERASURE_INTERNAL_RESTORE_REGISTER_FILE_H_
+#endif  // DAYBOOK_STORE_INTERNAL_REGISTER_FILE_H_

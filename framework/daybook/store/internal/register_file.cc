@@ -1,4 +1,4 @@
-#include "daybook/erasure/internal/restore/register_file.h"
+#include "daybook/store/internal/register_file.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -20,7 +20,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/core/stream_id.h"
 
-namespace daybook::erasure::internal {
+namespace daybook::store::internal {
 namespace {
 
 // Ends a line that a crash or a full disk may have cut. Its entry is then appended again.
@@ -97,4 +97,4 @@ absl::Status AppendToRegister(const std::string& path, const std::vector<Registe
   return ::fsync(file) == 0 ? absl::OkStatus() : RegisterError(path, "sync");
 }
 
-}  // namespace daybook::erasure::internal
+}  // namespace daybook::store::internal

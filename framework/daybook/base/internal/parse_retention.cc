@@ -1,0 +1,22 @@
+#include "daybook/base/internal/parse_retention.h"
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+
+namespace daybook::internal {
+
+absl::StatusOr<absl::Duration> ParseRetention(const std::string& setting, const std::string& text) {
+  if (text.empty()) return absl::InfiniteDuration();
+  absl::Duration retention;
+  if (int days = 0; text.ends_with('d') && absl::SimpleAtoi(text.substr(0, text.size() - 1), &days)) {
+    retention = days * kRetentionDay;
+  } else if (!absl::ParseDuration(text, &retention)) {
+    retention = absl::ZeroDuration();
+  }
+  if (retention >= absl::Seconds(1) && retention <= kRetentionMax) return retention;
+  return absl::InvalidArgumentError(absl::StrCat("--", setting,
+                                                 " must be a time from 1s to 36500d, such as 21d, not \"", text,
+                                                 "\". Without it, nothing expires"));
+}
+
+}  // namespace daybook::internal

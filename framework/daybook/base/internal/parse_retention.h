@@ -1,0 +1,20 @@
+#ifndef DAYBOOK_BASE_INTERNAL_PARSE_RETENTION_H_
+#define DAYBOOK_BASE_INTERNAL_PARSE_RETENTION_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+
+namespace daybook::internal {
+
+inline constexpr absl::Duration kRetentionDay = absl::Hours(24);
+inline constexpr absl::Duration kRetentionMax = absl::Hours(24 * 36'500);
+
+// Parses the value of a setting: "21d", "36h", or "" for infinite. kInvalidArgument names the setting.
+// Thread safety: a free function.
+absl::StatusOr<absl::Duration> ParseRetention(const std::string& setting, const std::string& text);
+
+}  // namespace daybook::internal
+
+#endif  // DAYBOOK_BASE_INTERNAL_PARSE_RETENTION_H_

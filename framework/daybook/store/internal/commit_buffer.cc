@@ -1,0 +1,129 @@
+#include "daybook/store/internal/commit_buffer.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "daybook/base/hash.h"
+#include "daybook/base/internal/seal.h"
+#include "daybook/base/strings.h"
+#include "daybook/store/internal/batch_encoding.h"
+#include "daybook/store/internal/fields.h"
+
+namespace daybook::store::internal {
+namespace {
+
+constexpr std::size_t kChainIdBytes = 8;
+
+std::string NewChainId() { return ToHex(daybook::internal::RandomBytes(kChainIdBytes)); }
+
+std::string EncodeAppended(const Batch& batch, const Appended& appended) {
+  std::vector<Revision> before;
+  before.reserve(batch.appends.size());
+  for (std::size_t i = 0; i < batch.appends.size(); ++i) {
+    before.emplace_back(appended.last_revisions[i].value() - batch.appends[i].events.size());
+  }
+  return EncodeBatch(batch, batch.appends.empty() ? appended.last.Next() : appended.first, before, {});
+}
+
+}  // namespace
+
+std::string ChainPlace::ToString() const { return absl::StrCat(chain, " ", offset, " ", FormatTimestamp(time)); }
+
+std::optional<ChainPlace> ChainPlace::Parse(std::string_view text) {
+  const std::vector<std::string> words = absl::StrSplit(ToAbsl(text), ' ');
+  std::uint64_t offset = 0;
+  if (words.size() != 3 || !absl::SimpleAtoi(words[1], &offset)) return std::nullopt;
+  const absl::StatusOr<Timestamp> time = ParseTimestamp(words[2]);
+  if (!time.ok()) return std::nullopt;
+  return ChainPlace{words[0], offset, *time};
+}
+
+std::optional<ChainCommit> ConsumeCommit(std::string_view& commits) {
+  FieldReader fields(commits);
+  const ChainCommit commit = {fields.Time(), PartitionId(static_cast<std::uint32_t>(fields.Number())), fields.Text()};
+  if (!fields.ok()) return std::nullopt;
+  commits = fields.Rest();
+  return commit;
+}
+
+CommitBuffer::CommitBuffer(const Clock& clock, std::size_t bytes_max)
+    : clock_(clock), bytes_max_(bytes_max), chain_(NewChainId()), gap_since_(clock.Monotonic()) {}
+
+void CommitBuffer::Add(PartitionId partition, const Batch& batch, const Appended& appended) {
+  const std::string encoded = EncodeAppended(batch, appended);
+  const absl::Duration at = clock_.Monotonic();
+  std::deque<char> discarded;  // freed after the lock
+  const absl::MutexLock lock(&mu_);
+  last_time_ = std::max(clock_.Now(), Timestamp::FromMicros(last_time_.micros() + 1));
+  std::string head;
+  AppendTime(head, last_time_);
+  AppendVarint(head, partition.value());
+  AppendVarint(head, encoded.size());
+  if (bytes_.size() + head.size() + encoded.size() > bytes_max_) {
+    if (!gap_since_) gap_since_ = added_.empty() ? at : added_.front().at;
+    chain_ = NewChainId();
+    begin_ = 0;
+    discarded.swap(bytes_);
+    added_.clear();
+    return;  // the new chain's base has this commit
+  }
+  bytes_.insert(bytes_.end(), head.data(), head.data() + head.size());
+  bytes_.insert(bytes_.end(), encoded.data(), encoded.data() + encoded.size());
+  added_.push_back({begin_ + bytes_.size(), at});
+}
+
+ChainPlace CommitBuffer::EndLocked() {
+  last_time_ = std::max(clock_.Now(), last_time_);
+  return {chain_, begin_ + bytes_.size(), last_time_};
+}
+
+ChainPlace CommitBuffer::End() {
+  const absl::MutexLock lock(&mu_);
+  return EndLocked();
+}
+
+CommitBuffer::Backlog CommitBuffer::backlog() {
+  const absl::MutexLock lock(&mu_);
+  return {begin_, EndLocked(), added_.empty() ? absl::ZeroDuration() : clock_.Monotonic() - added_.front().at};
+}
+
+std::optional<std::string> CommitBuffer::Read(std::string_view chain, std::uint64_t offset,
+                                              std::size_t bytes_max) const {
+  const absl::MutexLock lock(&mu_);
+  if (chain != chain_ || offset < begin_ || offset - begin_ > bytes_.size()) return std::nullopt;
+  const std::size_t skipped = offset - begin_;
+  std::string piece(std::min(bytes_max, bytes_.size() - skipped), '\0');
+  const auto first = bytes_.begin() + static_cast<std::ptrdiff_t>(skipped);
+  std::copy(first, first + static_cast<std::ptrdiff_t>(piece.size()), piece.data());
+  return piece;
+}
+
+void CommitBuffer::Release(std::string_view chain, std::uint64_t offset, Base base) {
+  const absl::MutexLock lock(&mu_);
+  if (chain != chain_) return;
+  const auto kept = std::ranges::upper_bound(added_, offset, {}, &Added::end);
+  if (kept != added_.begin()) {
+    if (!gap_since_) gap_since_ = added_.front().at;
+    const std::uint64_t end = std::prev(kept)->end;
+    bytes_.erase(bytes_.begin(), bytes_.begin() + static_cast<std::ptrdiff_t>(end - begin_));
+    begin_ = end;
+    added_.erase(added_.begin(), kept);
+  }
+  if (base == Base::kStored) gap_since_.reset();
+}
+
+absl::Duration CommitBuffer::Lag() const {
+  const absl::MutexLock lock(&mu_);
+  if (IsRestorable()) return absl::ZeroDuration();
+  return clock_.Monotonic() - (gap_since_ ? *gap_since_ : added_.front().at);
+}
+
+bool CommitBuffer::AwaitRestorable(absl::Duration timeout) const {
+  const absl::MutexLock lock(&mu_);
+  return mu_.AwaitWithTimeout(absl::Condition(this, &CommitBuffer::IsRestorable), timeout);
+}
+
+}  // namespace daybook::store::internal

@@ -1,0 +1,230 @@
+#include "daybook/tool/repository/follower.h"
+
+#include <exception>
+#include <optional>
+#include <stop_token>
+#include <thread>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/strings/str_cat.h"
+#include "absl/synchronization/mutex.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
+#include "daybook/base/status.h"
+#include "daybook/tool/progress.h"
+#include "daybook/tool/repository/commit_feed.h"
+#include "daybook/tool/repository/prune.h"
+#include "daybook/tool/repository/segment.h"
+
+namespace daybook::tool {
+namespace {
+
+using store::internal::CommitBuffer;
+
+constexpr absl::Duration kFeedPoll = absl::Milliseconds(250);
+constexpr absl::Duration kFirstBaseRetry = absl::Seconds(3);
+constexpr absl::Duration kLongRetry = absl::Minutes(1);
+constexpr absl::Duration kRegisterDelay = absl::Seconds(2);  // the service registers an erasure within a second
+constexpr std::uint64_t kSegmentBytes = std::uint64_t{16} << 20;
+
+// What a checkpoint that has passed the repository's checks tells the uploader of segments.
+struct AcceptedChain {
+  std::string chain;
+  std::string register_path;
+  StoredRegister stored_register;
+};
+
+// Makes one base backup and prunes the repository, on its own thread.
+class BaseJob {
+ public:
+  struct News {
+    std::optional<AcceptedChain> accepted;
+    std::optional<Backup> stored;
+    std::optional<absl::Status> end;
+    std::size_t removed = 0;
+  };
+
+  // With an `idle_chain`, it only prunes.
+  BaseJob(const FollowOptions& options, std::string idle_chain)
+      : thread_(daybook::internal::StartThread(
+            "base-backup", [this, &options, idle_chain = std::move(idle_chain)](const std::stop_token& stop) {
+              absl::Status end;
+              try {
+                end = Run(options, idle_chain, stop);
+              } catch (const std::exception& error) {  // from the file system or from Boost.JSON
+                end = absl::UnavailableError(error.what());
+              }
+              const absl::MutexLock lock(&mu_);
+              news_.end = std::move(end);
+            })) {}
+
+  News TakeNews() {
+    const absl::MutexLock lock(&mu_);
+    return std::exchange(news_, {});
+  }
+
+ private:
+  absl::Status Run(const FollowOptions& options, std::string chain, const std::stop_token& stop) {
+    DAYBOOK_ASSIGN_OR_RETURN(const Repository repository,
+                             Repository::Open(options.repository, Repository::IfEmpty::kRefuse, stop));
+    if (chain.empty()) {
+      DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Upload> upload, Upload::Prepare(repository, options.upload));
+      chain = upload->place().value_or(store::internal::ChainPlace()).chain;
+      {
+        const absl::MutexLock lock(&mu_);
+        news_.accepted = {chain, upload->register_path(), upload->stored_register()};
+      }
+      DAYBOOK_ASSIGN_OR_RETURN(Backup made, upload->Finish());
+      const absl::MutexLock lock(&mu_);
+      news_.stored = std::move(made);
+    }
+    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t removed,
+                             Prune(repository, {options.keep_for, Clock::System().Now(), chain}));
+    const absl::MutexLock lock(&mu_);
+    news_.removed = removed;
+    return absl::OkStatus();
+  }
+
+  absl::Mutex mu_;
+  News news_ ABSL_GUARDED_BY(mu_);
+  std::jthread thread_;
+};
+
+class Follower {
+ public:
+  enum class Urgency : std::uint8_t { kWhenDue, kNow };
+
+  Follower(FollowOptions options, std::ostream& out) : options_(std::move(options)), out_(out) {
+    options_.upload.starts_chain = true;
+  }
+
+  absl::Status Step(Urgency when) {
+    if (!repository_) {
+      DAYBOOK_ASSIGN_OR_RETURN(repository_, Repository::Open(options_.repository, options_.if_empty));
+    }
+    DAYBOOK_RETURN_IF_ERROR(CollectBase());
+    DAYBOOK_ASSIGN_OR_RETURN(const CommitFeed::State state, Poll());
+    const CommitBuffer::Backlog& backlog = state.backlog;
+    if (when == Urgency::kWhenDue) StartBaseIfDue(backlog.end);
+    if (accepted_.chain != backlog.end.chain) return absl::OkStatus();
+    const std::uint64_t bytes = backlog.end.offset - backlog.begin;
+    const bool is_urgent = when == Urgency::kNow || state.is_stopping || bytes >= kSegmentBytes;
+    if (bytes == 0 || (!is_urgent && backlog.age < options_.upload_every)) return AddErasures();
+    DAYBOOK_RETURN_IF_ERROR(UploadSegment(backlog, is_urgent ? absl::ZeroDuration() : kRegisterDelay));
+    return Poll().status();
+  }
+
+  // Prints an error once, and again every minute while it lasts.
+  void Report(const absl::Status& status) {
+    if (status.ok() ? !is_failing_ : is_failing_ && MonotonicNow() < reported_at_ + kLongRetry) return;
+    Say(status.ok() ? "following again" : absl::StrCat(status.message(), ". Retrying"));
+    is_failing_ = !status.ok();
+    reported_at_ = MonotonicNow();
+  }
+
+ private:
+  void Say(const std::string& text) { out_ << FormatTimestamp(Clock::System().Now()) << " " << text << std::endl; }
+
+  bool has_base() const { return !base_.chain.empty() && base_.chain == stored_.chain; }
+
+  // Reports what is stored, and notices a new chain.
+  absl::StatusOr<CommitFeed::State> Poll() {
+    if (!feed_) {
+      DAYBOOK_ASSIGN_OR_RETURN(feed_, CommitFeed::Open(options_.upload.service));
+    }
+    absl::StatusOr<CommitFeed::State> state = feed_->Poll(
+        stored_.chain, stored_.offset, has_base() ? CommitBuffer::Base::kStored : CommitBuffer::Base::kPending);
+    if (!state.ok()) {
+      feed_.reset();
+      return state;
+    }
+    const CommitBuffer::Backlog& backlog = state->backlog;
+    if (backlog.end.chain == stored_.chain && backlog.begin == stored_.offset) return state;
+    // Within one chain, this means that another follower has taken commits meanwhile.
+    if (!stored_.chain.empty()) Say("the service has restarted, or its buffer has overflowed: a new base is needed");
+    stored_ = {backlog.end.chain, backlog.begin};
+    if (base_.chain == stored_.chain && base_.offset < stored_.offset) base_ = {};
+    base_due_ = MonotonicNow();
+    return state;
+  }
+
+  void StartBaseIfDue(const store::internal::ChainPlace& end) {
+    if (job_ != nullptr || MonotonicNow() < base_due_) return;
+    const bool is_idle = has_base() && base_.offset == end.offset;
+    job_ = std::make_unique<BaseJob>(options_, is_idle ? end.chain : "");
+    base_due_ = MonotonicNow() + options_.base_every;
+  }
+
+  absl::Status CollectBase() {
+    if (job_ == nullptr) return absl::OkStatus();
+    BaseJob::News news = job_->TakeNews();
+    if (news.accepted) accepted_ = *std::move(news.accepted);
+    if (news.stored) {
+      const FoundBackup& made = news.stored->backup;
+      base_ = made.list.chain.value_or(store::internal::ChainPlace());
+      Say(absl::StrCat(made.path.string(), ": ", made.list.Describe(), "; ", SizeText(made.list.bytes()), ", of which ",
+                       SizeText(news.stored->copied_bytes), " had to be uploaded"));
+    }
+    if (news.removed > 0) Say(absl::StrCat("old backups removed: ", news.removed));
+    if (!news.end) return absl::OkStatus();
+    job_.reset();
+    const bool is_refused = IsBackupRefusal(*news.end);
+    if (!news.end->ok() || !has_base()) {
+      base_due_ = MonotonicNow() + (has_base() || is_refused ? kLongRetry : kFirstBaseRetry);
+    }
+    if (is_refused) {
+      accepted_ = {};
+      base_ = {};
+      if (!options_.retries_refusals) return *news.end;
+    }
+    if (!news.end->ok()) Say(absl::StrCat(news.end->message(), ". Retrying"));
+    return absl::OkStatus();
+  }
+
+  absl::Status AddErasures() {
+    if (accepted_.register_path.empty()) return absl::OkStatus();
+    return accepted_.stored_register.Add(*repository_, accepted_.register_path);
+  }
+
+  absl::Status UploadSegment(const CommitBuffer::Backlog& backlog, absl::Duration register_delay) {
+    DAYBOOK_ASSIGN_OR_RETURN(std::string commits, feed_->Read(backlog));
+    // A stored erasure must also be in the register, or a restore to an earlier time would undo it.
+    if (!accepted_.register_path.empty()) daybook::internal::Sleep(register_delay);
+    DAYBOOK_RETURN_IF_ERROR(AddErasures());
+    const Segment segment = {
+        backlog.end.chain, backlog.begin, backlog.end.offset, backlog.end.time, accepted_.stored_register.size(),
+        has_base()};
+    DAYBOOK_RETURN_IF_ERROR(segment.Put(*repository_, std::move(commits)));
+    stored_ = backlog.end;
+    return absl::OkStatus();
+  }
+
+  FollowOptions options_;
+  std::ostream& out_;
+  std::optional<Repository> repository_;
+  std::optional<CommitFeed> feed_;
+  store::internal::ChainPlace stored_;  // the end of the uploaded segments
+  store::internal::ChainPlace base_;    // the last base that this process has stored
+  AcceptedChain accepted_;
+  absl::Duration base_due_;
+  bool is_failing_ = false;
+  absl::Duration reported_at_;
+  std::unique_ptr<BaseJob> job_;  // last, because its thread reads options_
+};
+
+}  // namespace
+
+absl::Status Follow(const FollowOptions& options, const std::function<bool()>& should_stop, std::ostream& out) {
+  Follower follower(options, out);
+  while (!should_stop()) {
+    const absl::Status status = follower.Step(Follower::Urgency::kWhenDue);
+    if (IsBackupRefusal(status) && !options.retries_refusals) return status;
+    follower.Report(status);
+    daybook::internal::Sleep(status.ok() ? kFeedPoll : 4 * kFeedPoll);
+  }
+  follower.Report(follower.Step(Follower::Urgency::kNow));
+  return absl::OkStatus();
+}
+
+}  // namespace daybook::tool

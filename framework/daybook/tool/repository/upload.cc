@@ -1,0 +1,213 @@
+#include "daybook/tool/repository/upload.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+#include "daybook/store/rocks/internal/log_rewrite.h"
+#include "daybook/tool/backup_history.h"
+#include "daybook/tool/backup_source.h"
+#include "daybook/tool/files.h"
+#include "daybook/tool/repository/chain_replay.h"
+
+namespace daybook::tool {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+constexpr absl::Duration kResumeWithin = absl::Hours(6 * 24);  // a day before pruning may remove such an object
+constexpr std::size_t kNameBytesMax = 60;                      // rclone's encryption makes names longer
+constexpr std::size_t kSegmentsComparedMax = 20;
+
+// The part of an object's name after its time.
+std::string ContentName(const BackedUpFile& file) {
+  std::string name = file.path.substr(file.path.size() - std::min(file.path.size(), kNameBytesMax));
+  std::ranges::replace_if(
+      name, [](char c) { return !absl::ascii_isalnum(static_cast<unsigned char>(c)) && c != '.'; }, '-');
+  return absl::StrCat("_", name, "_", file.checksum);
+}
+
+// Returns, by ContentName, the objects that no pruning can remove meanwhile: those of the newest backup, and those
+// that an interrupted backup has added since.
+std::map<std::string, std::string> ReusableObjects(const Catalog& catalog) {
+  Timestamp since = FromAbslTime(ToAbslTime(Clock::System().Now()) - kResumeWithin);
+  const std::string newest = catalog.backups.empty() ? "" : ManifestOf(catalog.backups.back());
+  since = std::max(since, TimeOfObject(newest).value_or(since));
+  std::map<std::string, std::string> reusable;
+  for (const auto& [object, bytes] : catalog.listing) {
+    if (!object.starts_with(kFileObjects) || object.find('_') == std::string::npos) continue;
+    const auto use = catalog.files.find(object);
+    if (use != catalog.files.end() ? use->second.last_manifest == newest : TimeOfObject(object) > since) {
+      reusable[object.substr(object.find('_'))] = object;
+    }
+  }
+  return reusable;
+}
+
+absl::Status AsRefusal(const absl::Status& status) {
+  return absl::IsFailedPrecondition(status) ? BackupRefusal(status.message()) : status;
+}
+
+}  // namespace
+
+Upload::Upload(Repository repository, UploadOptions options, ScratchFolder scratch)
+    : repository_(std::move(repository)), options_(std::move(options)), scratch_(std::move(scratch)) {}
+
+absl::StatusOr<std::unique_ptr<Upload>> Upload::Prepare(Repository repository, UploadOptions options) {
+  DAYBOOK_ASSIGN_OR_RETURN(ScratchFolder scratch, ScratchFolder::Make());
+  std::unique_ptr<Upload> upload(new Upload(std::move(repository), std::move(options), std::move(scratch)));
+  // The catalog is read first, so the checkpoint must have everything that it lists.
+  DAYBOOK_ASSIGN_OR_RETURN(upload->catalog_, Catalog::Read(upload->repository_));
+  DAYBOOK_RETURN_IF_ERROR(upload->OpenSource());
+  DAYBOOK_RETURN_IF_ERROR(AsRefusal(upload->CheckHistory()));
+  DAYBOOK_RETURN_IF_ERROR(upload->AddRegister());
+  return upload;
+}
+
+absl::Status Upload::OpenSource() {
+  DAYBOOK_ASSIGN_OR_RETURN(source_, DataSource::Open(options_.service));
+  DAYBOOK_ASSIGN_OR_RETURN(catch_up_error_, source_->CatchUp());
+  DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(source_->stores(), options_.service));
+  if (repository_.is_folder()) DAYBOOK_RETURN_IF_ERROR(AsRefusal(CheckIsOutside(*source_, repository_.name())));
+  if (source_->peer_files() != nullptr) {
+    DAYBOOK_RETURN_IF_ERROR(AddPeerFiles(*source_, nullptr, scratch_.path() / "gathered").status());
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(next_, DescribeSource(*source_, options_.service));
+  place_ = store::internal::ChainPlace::Parse(
+      ReadFile(source_->directory() / store::internal::kChainPlaceFile).value_or(""));
+  if (!options_.starts_chain) return absl::OkStatus();
+  next_.list.chain = place_;
+  return place_ ? absl::OkStatus() : absl::UnavailableError("the service has restarted without --continuous_backup");
+}
+
+absl::Status Upload::CheckHistory() const {
+  DAYBOOK_ASSIGN_OR_RETURN(const SourceKind kind, CheckSource(*source_, options_.service));
+  // A manifest that could not be downloaded may be the one that this backup must continue.
+  for (const auto& [object, error] : catalog_.unreadable) {
+    const bool is_newest = catalog_.backups.empty() || object > ManifestOf(catalog_.backups.back());
+    if (is_newest && !absl::IsDataLoss(error)) return error;
+  }
+  if (catalog_.backups.empty()) return absl::OkStatus();
+  if (kind == SourceKind::kNotYetStarted) {  // its segments would bring a timeline that nobody has accepted
+    return absl::UnavailableError(absl::StrCat(options_.service,
+                                               " was restored or promoted, and has not begun its new ",
+                                               "timeline. No backup was made. Wait until the service is ready"));
+  }
+  DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(next_, kind, catalog_.backups));
+  if (next_.list.timeline() == catalog_.backups.back().list.timeline()) return CheckContinuesSegments();
+  const std::string timeline = store::internal::FormatTimeline(next_.list.timeline());
+  if (timeline == options_.accept_timeline) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(options_.service, " was restored or promoted, and is on the new timeline ", timeline,
+                   ". No backup was made. If ", "it has replaced the service that ", repository_.name(),
+                   " protects, add --accept_timeline=", timeline, ". Back up a trial restore elsewhere"));
+}
+
+// A log that was rolled back can continue the newest base, and still lack the events of later segments.
+absl::Status Upload::CheckContinuesSegments() const {
+  std::vector<Segment> newest;
+  for (const Span& span : catalog_.Spans()) {
+    if (span.chain.empty() || span.backups.back()->list.timeline() != next_.list.timeline()) continue;
+    newest = catalog_.SegmentsOf(span.chain);
+  }
+  std::ranges::reverse(newest);
+  newest.resize(std::min(newest.size(), kSegmentsComparedMax));
+  std::map<PartitionId, store::internal::LogMark> marks;
+  for (const Segment& segment : newest) {
+    const auto read = [&](std::size_t, const absl::StatusOr<fs::path>& file) -> absl::Status {
+      const absl::StatusOr<std::string> commits = segment.Read(repository_, file);
+      if (absl::IsDataLoss(commits.status())) return absl::OkStatus();  // damage must not prevent a new backup
+      DAYBOOK_RETURN_IF_ERROR(commits.status());
+      DAYBOOK_ASSIGN_OR_RETURN(marks, LastMarksIn(*commits));
+      return absl::OkStatus();
+    };
+    DAYBOOK_RETURN_IF_ERROR(repository_.ForEach({segment.object()}, catalog_.listing, read));
+    if (!marks.empty()) break;
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const auto logs, OpenLogs(*source_));
+  for (const auto& log : logs) {
+    const auto mark = marks.extract(log->partition());
+    if (mark.empty()) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const auto lineage, store::internal::LineageOf(*log, mark.mapped()));
+    if (lineage != store::internal::Lineage::kContinues) marks.emplace(mark.key(), mark.mapped());
+  }
+  if (marks.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      options_.service, " lacks events of the continuous backup in ", repository_.name(),
+      ", which has reached position ", marks.begin()->second.position.value(), " of partition ",
+      marks.begin()->first.value(), ". No backup was made. ",
+      "If its data was lost or rolled back, restore it into a new directory. To continue from this log, stop the ",
+      "service, run `daybook promote` on its data directory, and start it"));
+}
+
+absl::Status Upload::AddRegister() {
+  if (!next_.list.logs.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto log, OpenLog(source_->directory() / next_.list.logs.front().folder));
+    DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> path, log->FindNote(store::internal::kRegisterNote));
+    next_.list.erasure_register = ReplaceInvalidUtf8(path.value_or(""));
+    register_path_ = path.value_or("");
+  }
+  if (!options_.erasure_register.empty()) register_path_ = options_.erasure_register;
+  if (register_path_.empty()) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(register_, StoredRegister::Read(repository_, catalog_.listing));
+  DAYBOOK_RETURN_IF_ERROR(register_.Add(repository_, register_path_));
+  return register_.Compact(repository_);
+}
+
+absl::StatusOr<std::map<std::string, fs::path>> Upload::ChooseObjects() {
+  std::map<std::string, std::string> reusable;
+  std::map<std::string, const BackedUpFile*> known;
+  if (options_.reuses_files) reusable = ReusableObjects(catalog_);
+  if (options_.reuses_files && !catalog_.backups.empty()) {
+    for (const BackedUpFile& file : catalog_.backups.back().list.files) known[file.path] = &file;
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<BackedUpFile> letters, CopyDeadLetters(*source_, scratch_.path()));
+  next_.list.files.insert(next_.list.files.end(), letters.begin(), letters.end());
+  const std::string prefix = kFileObjects + TimeInName(Clock::System().Now());
+  Progress progress("checked", next_.list.bytes());
+  std::map<std::string, fs::path> added;
+  for (BackedUpFile& file : next_.list.files) {
+    const fs::path path = (file.checksum.empty() ? source_->directory() : scratch_.path()) / file.path;
+    const bool is_table = file.path.ends_with(".sst");  // it never changes, and its name is never used again
+    const auto last = known.find(file.path);
+    if (is_table && last != known.end() && last->second->bytes == file.bytes &&
+        last->second->modified == file.modified) {
+      file.checksum = last->second->checksum;
+      progress.Add(file.bytes);
+    } else if (file.checksum.empty()) {
+      DAYBOOK_ASSIGN_OR_RETURN(file.checksum, ChecksumOf(path, progress));
+      if (is_table) DAYBOOK_RETURN_IF_ERROR(CheckTable(source_->directory(), file.path, *source_));
+    }
+    const auto stored = reusable.find(ContentName(file));
+    const bool is_stored = stored != reusable.end() && catalog_.listing.at(stored->second) == file.bytes;
+    file.object = is_stored ? stored->second : prefix + ContentName(file);
+    if (!is_stored) added[file.object] = path;
+  }
+  return added;
+}
+
+absl::StatusOr<Backup> Upload::Finish() {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto added, ChooseObjects());
+  DAYBOOK_RETURN_IF_ERROR(repository_.Upload(added));
+  Listing expected;
+  for (const BackedUpFile& file : next_.list.files) expected[file.object] = file.bytes;
+  DAYBOOK_ASSIGN_OR_RETURN(const Listing listing, repository_.List());
+  DAYBOOK_RETURN_IF_ERROR(repository_.CheckStored(expected, listing));
+  // The service may have registered the checkpoint's last erasures only after Prepare.
+  if (!register_path_.empty()) DAYBOOK_RETURN_IF_ERROR(register_.Add(repository_, register_path_));
+  next_.list.erasures = register_.size();
+  next_.list.ordered_at = OrderedAt(source_->taken_at(), catalog_.backups);
+  const std::string manifest = absl::StrCat(kManifestObjects, FolderOf(next_.list.ordered_at), ".json");
+  DAYBOOK_RETURN_IF_ERROR(repository_.Put(manifest, FormatBackupList(next_.list)));
+  Backup made = {.backup = {repository_.PathOf(manifest), std::move(next_.list), true}};
+  for (const auto& [object, file] : added) made.copied_bytes += expected.at(object);
+  source_.reset();
+  return made;
+}
+
+}  // namespace daybook::tool

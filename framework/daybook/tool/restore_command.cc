@@ -1,0 +1,120 @@
+#include <boost/json.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/status.h"
+#include "daybook/tool/admin_client.h"
+#include "daybook/tool/arguments.h"
+#include "daybook/tool/backup.h"
+#include "daybook/tool/backup_command.h"
+#include "daybook/tool/backup_report.h"
+#include "daybook/tool/repository/restore.h"
+
+namespace daybook::tool {
+
+namespace {
+
+constexpr char kRestoreUsage[] =
+    R"(usage: daybook restore BACKUP DIRECTORY [--before=TIME] [--json]
+       daybook restore REPOSITORY DIRECTORY [--before=TIME] [--erasure_register=FILE] [--json]
+
+Makes a data directory from a backup. BACKUP is a backup, or a folder with several, of which it takes the newest:
+the one with the most events on the newest timeline. From a REPOSITORY, it restores the latest moment. DIRECTORY must be
+empty; it is created if it does not exist.
+
+  daybook restore /backup/payees /var/lib/payees
+  daybook restore /backup/payees /var/lib/payees --before=2026-03-01T12:30:00Z
+  daybook restore /backup/payees/2026-03-01T12-00-00.000000Z /var/lib/payees
+  daybook restore rclone:vault:payees /var/lib/payees --erasure_register=/safe/payees.erasures
+
+The whole backup is checked. If it is damaged, nothing is restored. The service then starts a new timeline, and refuses
+the ETags and consistency tokens of changes that are not in the backup.
+
+  --before=TIME   consider only the backups from before this time. A continuous backup stops at the last commit before
+                  it, and refuses a time that it does not cover
+  --json          print the result as JSON
+
+For a repository:
+
+  --erasure_register=FILE   add the repository's erasures to this file; required if the service has a register
+  --skip=OBJECT,…           ignore these damaged objects, as an error has advised
+)";
+
+absl::StatusOr<std::optional<Timestamp>> TimeToRestore(const Arguments& call) {
+  const std::optional<std::string> before = call.Value("before");
+  if (!before) return std::optional<Timestamp>();
+  const absl::StatusOr<Timestamp> time = ParseTimestamp(*before);
+  if (time.ok()) return std::optional(*time);
+  return absl::InvalidArgumentError(absl::StrCat("--before=", *before, ": give a time, such as 2026-03-01T12:30:00Z"));
+}
+
+absl::StatusOr<Restored> RestoreFromFolder(const Arguments& call) {
+  const std::string& name = call.words()[0];
+  if (IsAdminAddress(name)) {
+    return absl::FailedPreconditionError(absl::StrCat(name,
+                                                      " is an address. Make a backup of the service with daybook ",
+                                                      "backup, and name that. A bucket is rclone:REMOTE:PATH"));
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<Timestamp> before, TimeToRestore(call));
+  DAYBOOK_ASSIGN_OR_RETURN(FoundBackup backup, before ? FindBackupBefore(name, *before) : FindBackup(name));
+  if (call.Has("erasure_register") || call.Has("skip")) {
+    return absl::InvalidArgumentError(name + " is not a repository, so --erasure_register and --skip do not apply");
+  }
+  DAYBOOK_RETURN_IF_ERROR(RestoreBackup(backup, call.words()[1]));
+  const Timestamp until = ParseTimestamp(backup.list.taken_at).value_or(Timestamp());
+  return Restored{std::move(backup), until};
+}
+
+absl::StatusOr<Restored> RestoreAsCalled(const Arguments& call) {
+  if (!Repository::IsNamedBy(call.words()[0])) return RestoreFromFolder(call);
+  RestoreOptions options = {.erasure_register = call.Value("erasure_register").value_or("")};
+  options.skipped = absl::StrSplit(call.Value("skip").value_or(""), ',', absl::SkipEmpty());
+  DAYBOOK_ASSIGN_OR_RETURN(options.before, TimeToRestore(call));
+  DAYBOOK_ASSIGN_OR_RETURN(const Repository repository, Repository::Open(call.words()[0]));
+  return RestoreFromRepository(repository, options, call.words()[1]);
+}
+
+absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream& out) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Arguments call,
+                           Arguments::Parse("restore", arguments, {"before=", "json", "erasure_register=", "skip="}));
+  if (call.words().size() != 2) {
+    return absl::InvalidArgumentError(
+        "name a backup and an empty directory, as in: daybook restore /backup/payees /var/lib/payees");
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const Restored restored, RestoreAsCalled(call));
+  const FoundBackup& backup = restored.backup;
+  const std::string& directory = call.words()[1];
+  const bool is_consistent = IsConsistent(backup);
+  if (call.Has("json")) {
+    out << boost::json::serialize(boost::json::object{{"path", directory},
+                                                      {"backup", backup.path.string()},
+                                                      {"taken_at", backup.list.taken_at},
+                                                      {"restored_until", FormatTimestamp(restored.until)},
+                                                      {"consistent", is_consistent},
+                                                      {"logs", LogsOf(backup.list)}})
+        << "\n";
+    return absl::OkStatus();
+  }
+  out << backup.path.string() << " is restored: " << backup.list.Describe();
+  if (is_consistent) out << ", everything acknowledged before " << FormatTimestamp(restored.until);
+  out << "\nStart the service with --data_dir=" << directory;
+  if (backup.list.logs.size() > 1) out << " --partitions=" << backup.list.logs.size();
+  if (restored.has_register) out << " --erasure_register=" << call.Value("erasure_register").value_or("");
+  out << "\nKeep its other settings.";
+  if (!restored.has_register)
+    out << " If it has no --erasure_register, erasures after the backup are undone unnoticed.";
+  out << "\n";
+  if (!is_consistent) WarnOfInconsistency(backup, out);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+Subcommand RestoreCommand() { return {"restore", "make a data directory from a backup", kRestoreUsage, &RunRestore}; }
+
+}  // namespace daybook::tool

@@ -354,6 +354,15 @@ groups:
           do: "The log names the cause. Repeat the backup once the instance reaches Kafka."
           runbook_url: docs/operate/monitor.md#alerts
 
+      - alert: WritesUnprotected
+        expr: backup_lag_seconds > 60
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "The continuous backup of {{ $labels.job }} at {{ $labels.instance }} lacks the writes of the last {{ $value | humanizeDuration }}"
+          do: "Check that daybook backup --follow runs beside the service, and read its output. After a restart, it must first upload a base backup."
+          runbook_url: docs/operate/monitor.md#alerts
+
   # For the Beneficiary example. `job` is the name of the program, as in prometheus.yml.
   - name: beneficiary
     rules:

@@ -395,3 +395,19 @@ tests:
           - {labels: '{alertname="ReplicaDamaged", job="quick"}', value: 1}
           - {labels: '{alertname="PartitionStalled", job="stalled"}', value: 1}
           - {labels: '{alertname="SlowStart", job="slow"}', value: 1}
+
+  - name: a follower that has stopped, but neither a busy one nor the base backup after a restart
+    interval: 15s
+    input_series:
+      - {series: 'backup_lag_seconds{job="stopped", instance="a:1"}', values: '0+15x20'}
+      - {series: 'backup_lag_seconds{job="busy", instance="b:1"}', values: '6x20'}
+      - {series: 'backup_lag_seconds{job="restarted", instance="c:1"}', values: '0x9 0+15x10'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: WritesUnprotected
+        exp_alerts:
+          - exp_labels: {severity: page, job: stopped, instance: "a:1"}
+            exp_annotations:
+              summary: "The continuous backup of stopped at a:1 lacks the writes of the last 5m 0s"
+              do: "Check that daybook backup --follow runs beside the service, and read its output. After a restart, it must first upload a base backup."
+              runbook_url: docs/operate/monitor.md#alerts

@@ -133,6 +133,14 @@ class BrowserTest(ConsoleCase):
         self.press(f"clearing/{key}")
         self.see('the call "payee" failed')
 
+    def test_overview_shows_the_age_of_the_oldest_unprotected_write(self):
+        self.start_transfers("--continuous_backup")
+        self.open()
+        self.see("Oldest unprotected write", "s old")
+        self.browser.evaluate("""const text = Response.prototype.text; Response.prototype.text = async function() {
+            return (await text.call(this)).replace(/^backup_lag_seconds .*/m, "backup_lag_seconds 90"); }""")
+        self.browser.wait_for("[...document.querySelectorAll('.bad')].some(one => one.textContent === '1.5 min old')")
+
     def test_a_key_with_a_trailing_space_is_opened(self):
         self.start_transfers()
         self.send("PUT /accounts/gamma.USD%20", {"net_debit_cap": "1", "endpoint": "127.0.0.1:1"})
@@ -167,6 +175,7 @@ class BrowserTest(ConsoleCase):
         self.see("1 event applied")
         self.press("Overview", "nav")
         self.see("The service is healthy")
+        self.assertNotIn("Continuous backup", self.browser.evaluate(f"{MAIN}.innerText"))
         self.service.stop()
         self.see("The service does not respond")
 

@@ -12,6 +12,7 @@ const ALERTS = [
   ["erasure_failing", "erasure sweep", "failing", "See the cause.", "erasures"],
   ["listener_problem", "listener", "failing", "See the cause.", "subscribers"],
 ];
+const BACKUP_LAG_WARNING_SECONDS = 60;  // as in /readyz and the alert WritesUnprotected
 
 async function readChecks() {
   const lines = (await request("readyz?verbose")).text.matchAll(/^\[(.)\](.+?)(?: ok$|: (.*))/gm);
@@ -98,6 +99,15 @@ function partitionsTable(metric, cluster) {
   return table(["Partition", "Leader", "Events", "State"], rows, "This program stores no events.");
 }
 
+function backupCard(metric) {
+  const [lag] = metric("backup_lag_seconds");
+  if (!lag) return null;
+  const isOld = lag.value >= BACKUP_LAG_WARNING_SECONDS;
+  const age = lag.value > 0 ? `${duration(Math.ceil(lag.value) * 1000)} old` : "none";
+  return card("", h("div.row", h("h2", "Continuous backup"), h("span.muted", "Oldest unprotected write"),
+                    chip(age, isOld ? "bad" : "good"), isOld && h("b", "A restore would lack all writes since then.")));
+}
+
 async function storedOverview() {
   const log = await getIfServed("console/events");
   const rows = log?.newest.split(",").map((end) => end.split(":").map(Number).map(number)) ?? [];
@@ -117,6 +127,7 @@ async function overviewView() {
   return [
     lostInstances(cluster), health(checks, cluster, processes), processProblems(processes),
     processes.error && summary("warn", h("b", "The failing calls cannot be listed. "), processes.error.message),
+    backupCard(metric),
     h("div.columns",
       has("console/events") &&
         chart("Commands per second", [["errorRate", "rejected or failed", "bad"], ["rate", "all", "accent"]]),

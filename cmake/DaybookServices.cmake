@@ -49,6 +49,24 @@ function(daybook_install_documents package component)
   install(CODE "${code}" COMPONENT ${component} EXCLUDE_FROM_ALL)
 endfunction()
 
+# Installs the unit PROGRAM-backup and its settings, and adds them to the caller's `conffiles`. It does nothing unless
+# the program's own settings offer continuous_backup.
+function(daybook_install_backup_unit package component program)
+  set(settings_file ${packaging}/etc/${program}.conf)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${settings_file})
+  file(READ ${settings_file} settings)
+  if(NOT settings MATCHES "\n#continuous_backup = ")
+    return()
+  endif()
+  string(REGEX REPLACE ".*\nadmin_address = ([^\n]+).*" "\\1" admin_address "${settings}")
+  configure_file(${packaging}/backup.service.in ${generated}/${program}-backup.service @ONLY)
+  configure_file(${packaging}/etc/backup.conf.in ${generated}/${program}-backup.conf @ONLY)
+  install(FILES ${generated}/${program}-backup.service DESTINATION lib/systemd/system
+          COMPONENT ${component} EXCLUDE_FROM_ALL)
+  install(FILES ${generated}/${program}-backup.conf DESTINATION /etc/${package} COMPONENT ${component} EXCLUDE_FROM_ALL)
+  set(conffiles "${conffiles}/etc/${package}/${program}-backup.conf\n" PARENT_SCOPE)
+endfunction()
+
 # daybook_service_package(PACKAGE COMPONENT SUMMARY PROGRAM…): the programs' units and settings, and their user.
 function(daybook_service_package package component summary)
   set(control ${generated}/${package})
@@ -60,6 +78,7 @@ function(daybook_service_package package component summary)
             COMPONENT ${component} EXCLUDE_FROM_ALL)
     install(FILES ${packaging}/etc/${program}.conf DESTINATION /etc/${package} COMPONENT ${component} EXCLUDE_FROM_ALL)
     string(APPEND conffiles "/etc/${package}/${program}.conf\n")
+    daybook_install_backup_unit(${package} ${component} ${program})
   endforeach()
   file(CONFIGURE OUTPUT ${control}/conffiles CONTENT "${conffiles}")
   list(JOIN ARGN " " programs)
@@ -102,6 +121,7 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_DAYBOOK_PACKAGE_NAME daybook)
 set(CPACK_DEBIAN_DAYBOOK_PACKAGE_SECTION utils)
 set(CPACK_DEBIAN_DAYBOOK_PACKAGE_DEPENDS ca-certificates)
+set(CPACK_DEBIAN_DAYBOOK_PACKAGE_RECOMMENDS "rclone (>= 1.60)")  # for backups to object storage
 set(CPACK_COMPONENT_DAYBOOK_DESCRIPTION
     "${about_daybook_tool}\n It works on any service that is built with Daybook.")
 include(CPack)

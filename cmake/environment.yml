@@ -39,3 +39,4 @@ dependencies:
   - git=2.56.0
   - postgresql=18.6
   - python=3.13
+  - rclone=1.73.3

@@ -19,10 +19,13 @@ import tempfile
 import unittest
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from stack.base import HOST, free_ports
 from tests.needs import need_debian_libraries
+from tests.system.service import wait_for
 
 CONFIG = ""
 SERVICES = ["beneficiary", "beneficiary-command", "beneficiary-gateway", "beneficiary-query", "beneficiary-switch"]
+BACKUPS = ["beneficiary-backup", "beneficiary-command-backup"]
 SETTING = re.compile(r"^#?(\w+) = (.+)$", re.MULTILINE)
 
 
@@ -72,11 +75,11 @@ class PackagesTest(unittest.TestCase):
         for file in cls.packages.values():
             run("dpkg-deb", "-x", file, cls.root)
 
-    def unit(self, service: str) -> configparser.SectionProxy:
+    def unit(self, service: str, section: str = "Service") -> configparser.SectionProxy:
         unit = configparser.RawConfigParser(strict=False)
         unit.optionxform = str  # type: ignore[assignment,method-assign]
         unit.read(self.root / f"usr/lib/systemd/system/{service}.service")
-        return unit["Service"]
+        return unit[section]
 
     def settings(self, service: str) -> dict[str, str]:
         """Those in force, and those that are only shown."""
@@ -118,8 +121,8 @@ class PackagesTest(unittest.TestCase):
     def test_what_the_operator_changes_stays_at_an_upgrade(self) -> None:
         control = self.root.parent / "control"
         run("dpkg-deb", "-e", self.packages["beneficiary"], control)
-        self.assertEqual((control / "conffiles").read_text("utf-8").split(),
-                         [f"/etc/beneficiary/{service}.conf" for service in SERVICES])
+        self.assertCountEqual((control / "conffiles").read_text("utf-8").split(),
+                              [f"/etc/beneficiary/{service}.conf" for service in SERVICES + BACKUPS])
         for script in ("postinst", "prerm", "postrm"):
             run("sh", "-n", control / script)
             self.assertTrue(os.access(control / script, os.X_OK), script)
@@ -163,7 +166,7 @@ class PackagesTest(unittest.TestCase):
         units = self.root / "usr/lib/systemd/system"
         for target in pathlib.Path("/usr/lib/systemd/system").glob("*.target"):
             shutil.copy(target, units)
-        names = [f"{service}.service" for service in SERVICES]
+        names = [f"{service}.service" for service in SERVICES + BACKUPS]
         said = run("systemd-analyze", "verify", "--man=no", f"--root={self.root}", *names)
         self.assertEqual(said, "")
 
@@ -197,13 +200,42 @@ class PackagesTest(unittest.TestCase):
                     process.stderr.read()
                 self.assertEqual(process.returncode, 0)
 
+    def backup_command(self, service: str, **changed: str) -> list[str]:
+        """Expands the unit's variables, as systemd does."""
+        text = (self.root / f"etc/beneficiary/{service}-backup.conf").read_text("utf-8")
+        variables = dict(one.split("=", 1) for one in shlex.split(text, comments=True)) | changed
+        line = f"{self.root}{self.unit(f'{service}-backup')['ExecStart']}"
+        return shlex.split(re.sub(r"\$(\w+)", lambda found: variables.get(found[1], ""), line))
+
+    def test_a_backup_unit_has_the_user_sandbox_and_address_of_its_service_and_outlives_it(self) -> None:
+        self.assertIn("rclone", run("dpkg-deb", "-f", self.packages["daybook"], "Recommends"))
+        for backup in BACKUPS:
+            service = backup.removesuffix("-backup")
+            different = {name for name, _ in self.unit(service).items() - self.unit(backup).items()}
+            self.assertEqual(different, {"ExecStart", "EnvironmentFile", "RestartSec", "StateDirectory",
+                                         "StateDirectoryMode"})
+            self.assertEqual(self.unit(backup, "Unit")["Before"], f"{service}.service")
+            self.assertIn(self.settings(service)["admin_address"], self.backup_command(service))
+
+    def test_the_backup_unit_needs_a_repository_and_then_fills_it(self) -> None:
+        done = subprocess.run(self.backup_command("beneficiary"), capture_output=True, timeout=60, check=False)
+        self.assertEqual(str(done.returncode), self.unit("beneficiary-backup")["RestartPreventExitStatus"])
+        admin, repository = f"{HOST}:{free_ports(1)[0]}", self.root.parent / "repository"
+        commands = [self.backup_command("beneficiary", ADMIN_ADDRESS=admin, REPOSITORY=f"{repository} --init"),
+                    [*self.command("beneficiary"), "--continuous_backup", f"--data_dir={self.root.parent}/followed",
+                     f"--admin_address={admin}", f"--http_address={HOST}:0", f"--grpc_address={HOST}:0"]]
+        for command in commands:
+            self.addCleanup(self.enterContext(subprocess.Popen(command)).terminate)
+        wait_for(lambda: list(repository.glob("backups/*.json")), "a base backup is stored")
+
     def test_each_integration_has_its_own_package_user_and_settings(self) -> None:
         for name in self.packages.keys() - {"beneficiary", "daybook"}:
             with self.subTest(name):
                 config = f"/etc/{name}/{name}.conf"
                 self.assertEqual(self.unit(name)["User"], name)
                 self.assertIn(f"/var/lib/{name} {name}\n", run("dpkg-deb", "-I", self.packages[name], "postinst"))
-                self.assertEqual(run("dpkg-deb", "-I", self.packages[name], "conffiles").split(), [config])
+                backup = [] if name == "daybook-mongo" else [f"/etc/{name}/{name}-backup.conf"]
+                self.assertEqual(run("dpkg-deb", "-I", self.packages[name], "conffiles").split(), [config, *backup])
                 described = run(self.command(name)[0], "--help")
                 for setting, _ in SETTING.findall((self.root / config[1:]).read_text("utf-8")):
                     self.assertIn(f"  --{setting} ", described)

@@ -1,6 +1,6 @@
 # docs/operate/kubernetes.md explains these values. Every object is named after the release.
 
-# Required: an image with your program, and with `daybook` for backups.
+# Required: an image with your program. Backups also need `daybook` in it, and `rclone` for object storage.
 image: ""
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
@@ -81,17 +81,38 @@ minReadySeconds: 10
 backup:
   # If the admin address requires roles: a Secret whose key `token` has a current token with the action role.
   tokenSecret: ""
-  # An existing PersistentVolumeClaim for the backups. Empty: no backups are made.
+  # An existing PersistentVolumeClaim for scheduled backups. Without it and without a repository, no backups are made.
   claim: ""
-  schedule: "0 * * * *"
+  # How many backups the claim keeps.
   keep: 24
+
+  # Object storage, as rclone:REMOTE:PATH. It gets the scheduled backups, or the continuous one.
+  repository: ""
+  # A Secret whose key `rclone.conf` defines that remote.
+  rcloneSecret: ""
+  # Further variables for `daybook` and rclone, such as RCLONE_CONFIG_PASS or https_proxy.
+  env: []
+  # How far back the repository can restore. Empty: nothing is removed.
+  keepFor: 7d
+  # Creates the repository. Turn it off after the first backup: a wrong encryption password looks like a new bucket.
+  init: false
+  # After a restore: the timeline that the refused backup names. Quote it.
+  acceptTimeline: ""
+  # A sidecar uploads commits to the repository every few seconds. It needs a single instance, and Kubernetes 1.29.
+  continuous: false
+
+  schedule: "0 * * * *"
   # The number of the pod that is backed up.
   instance: 0
   timeoutSeconds: 3000
   # BackupOverdue fires after this long without a successful backup.
   overdueSeconds: 10800
+  # Of the job, and of the sidecar.
   resources:
     requests: {cpu: 100m, memory: 256Mi}
+
+# Stops the service and its backups. The pod then only waits, so that you can run `daybook restore` in it.
+restoring: false
 
 # These need the Prometheus Operator.
 monitoring:

@@ -77,6 +77,9 @@ its volumes. IsInstall alone proves nothing: it is also true without a cluster, 
 {{- define "daybook.settings" -}}
 data_dir: /data/service
 wait_for_data: true
+{{- if .Values.backup.continuous }}
+continuous_backup: true
+{{- end }}
 shutdown_delay: {{ .Values.shutdownDelaySeconds }}s
 {{- range $name, $port := omit .Values.ports "cluster" }}
 {{- if $port }}

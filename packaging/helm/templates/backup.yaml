@@ -1,5 +1,5 @@
-{{- if .Values.backup.claim -}}
-{{- $pod := printf "%s-%d" .Release.Name (int .Values.backup.instance) -}}
+{{- if include "daybook.hasBackupJob" . -}}
+{{- $pod := include "daybook.backupPod" . -}}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -7,7 +7,7 @@ metadata:
   labels: {{- include "daybook.labels" . | nindent 4 }}
 spec:
   schedule: {{ quote .Values.backup.schedule }}
-  suspend: {{ not .Values.replicas }}
+  suspend: {{ or .Values.restoring (not .Values.replicas) }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -29,13 +29,14 @@ spec:
                 - topologyKey: kubernetes.io/hostname
                   labelSelector:
                     matchLabels: {statefulset.kubernetes.io/pod-name: {{ $pod }}}
+          {{- if .Values.backup.claim }}
           containers:
             - name: backup
               {{- include "daybook.container" . | nindent 14 }}
               command: [daybook]
               args:
                 - backup
-                - {{ if .Values.tls.adminSecret }}https://{{ end }}{{ $pod }}.{{ include "daybook.podDomain" . }}:{{ .Values.ports.admin }}
+                - {{ include "daybook.backupAddress" . }}
                 - /backup/{{ .Release.Name }}
                 - --keep={{ int .Values.backup.keep }}
                 {{- if .Values.backup.tokenSecret }}
@@ -65,4 +66,14 @@ spec:
             {{- with .Values.backup.tokenSecret }}
             - {name: token, secret: {secretName: {{ quote . }}}}
             {{- end }}
+          {{- else }}
+          containers:
+            - {{- include "daybook.repositoryContainer" . | nindent 14 }}
+          volumes:
+            - {name: data, persistentVolumeClaim: {claimName: data-{{ $pod }}}}
+            {{- include "daybook.repositoryVolumes" . | nindent 12 }}
+            {{- range .Values.extraVolumes }}
+            - {{ toJson . }}
+            {{- end }}
+          {{- end }}
 {{- end }}

@@ -22,7 +22,7 @@ spec:
             summary: "Fewer than {{ .Values.replicas }} pods of {{ .Release.Name }} respond"
             do: "Run kubectl describe on the StatefulSet and its pods."
             runbook_url: docs/operate/kubernetes.md#monitor
-        {{- if .Values.backup.claim }}
+        {{- if include "daybook.hasBackupJob" . }}
         {{- $backup := printf `{namespace="%s", cronjob="%s-backup"}` .Release.Namespace .Release.Name }}
         - alert: BackupOverdue
           expr: time() - (kube_cronjob_status_last_successful_time{{ $backup }} or kube_cronjob_created{{ $backup }}) > {{ int .Values.backup.overdueSeconds }}

@@ -30,7 +30,16 @@ spec:
           labelSelector:
             matchLabels: {{- include "daybook.selector" $ | nindent 14 }}
         {{- end }}
+      {{- if and .Values.backup.continuous (not .Values.restoring) }}
+      # Kubernetes stops such a sidecar only after the service has exited, so it uploads the last commits.
+      initContainers:
+        - restartPolicy: Always
+          {{- include "daybook.repositoryContainer" . | nindent 10 }}
+      {{- end }}
       containers:
+        {{- if .Values.restoring }}
+        - {{- include "daybook.restoreContainer" . | nindent 10 }}
+        {{- else }}
         - name: service
           {{- include "daybook.container" . | nindent 10 }}
           command: [{{ quote .Values.program }}]
@@ -87,8 +96,15 @@ spec:
         {{- range .Values.extraContainers }}
         - {{ toJson . }}
         {{- end }}
+        {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        {{- if and .Values.backup.repository (or .Values.backup.continuous .Values.restoring) }}
+        {{- include "daybook.repositoryVolumes" . | nindent 8 }}
+        {{- end }}
+        {{- if and .Values.backup.claim .Values.restoring }}
+        - {name: backup-claim, persistentVolumeClaim: {claimName: {{ quote .Values.backup.claim }}}}
+        {{- end }}
         {{- range $name, $secret := $secrets }}
         {{- if $secret }}
         - name: {{ $name }}

@@ -13,6 +13,8 @@ CHART = ROOT / "packaging" / "helm"
 RELEASE = "accounts"
 NAMESPACE = "bank"
 SINGLE = {"image": "accounts.invalid/accounts:1", "program": "accounts"}
+REPOSITORY = {"repository": "rclone:vault:accounts", "rcloneSecret": "rclone"}
+CONTINUOUS = REPOSITORY | {"continuous": True}
 # Python's standard library cannot read YAML, so a second chart converts it.
 TO_JSON = """{{ range splitList "\\n---\\n" .Values.text }}
 ---
@@ -37,9 +39,9 @@ def from_yaml(text: str) -> list[Any]:
     return [json.loads(line) for line in lines if line.startswith('{"')]
 
 
-def render(values: dict[str, Any]) -> dict[str, Any]:
+def render(values: dict[str, Any], *flags: str) -> dict[str, Any]:
     """Returns the objects by kind and name, such as "Service/accounts"."""
     with tempfile.TemporaryDirectory() as home:
-        text = kubernetes.helm(pathlib.Path(home), "template", RELEASE, CHART, "--namespace", NAMESPACE,
+        text = kubernetes.helm(pathlib.Path(home), "template", RELEASE, CHART, "--namespace", NAMESPACE, *flags,
                                values=SINGLE | values)
     return {f"{one['kind']}/{one['metadata']['name']}": one for one in from_yaml(text)}

@@ -10,7 +10,7 @@ import unittest
 from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from chart import CHART, NAMESPACE, RELEASE, SINGLE, from_yaml, need_helm, render
+from chart import CHART, CONTINUOUS, NAMESPACE, RELEASE, REPOSITORY, SINGLE, from_yaml, need_helm, render
 from stack import kubernetes
 from stack.base import Problem
 from tests import ROOT
@@ -20,10 +20,11 @@ from tests.system.service import run_program, wait_for
 CORE = f"/api/v1/namespaces/{NAMESPACE}"
 
 
-def manual_values() -> dict[str, Any]:
-    """Merges the manual's examples, which together use every kind of object."""
+def manual_values(without: str = "repository:") -> dict[str, Any]:
+    """Merges the manual's examples, which together use every kind of object. Backups have one destination."""
     text = (ROOT / "docs" / "operate" / "kubernetes.md").read_text("utf-8")
-    return from_yaml("".join(re.findall(r"^```yaml\n(.*?)^```", text, re.DOTALL | re.MULTILINE)))[0]
+    examples = re.findall(r"^```yaml\n(.*?)^```", text, re.DOTALL | re.MULTILINE)
+    return from_yaml("".join(one for one in examples if without not in one))[0]
 
 
 def editions(stateful_set: Any) -> list[str]:
@@ -47,10 +48,30 @@ class ValuesTest(unittest.TestCase):
             "set twice": {"edition": 0, "settings": {"edition": 2027}},
             "backup.instance": {"backup": {"claim": "c", "instance": 1}},
             "adminFrom": {"monitoring": {"podMonitor": True}},
+            "backup.repository": {"backup": REPOSITORY | {"repository": "s3://accounts"}},
+            "rcloneSecret": {"backup": REPOSITORY | {"rcloneSecret": ""}},
+            "continuous needs backup.repository": {"backup": {"continuous": True}},
+            "one destination": {"backup": REPOSITORY | {"claim": "c"}},
+            "cluster's journal": {"backup": CONTINUOUS, "cluster": {"journal": "j"}, "kafka": {"brokers": "k:1"}},
+            "query services": {"backup": CONTINUOUS, "settings": {"queries_only": True}},
+            "and gateways": {"backup": CONTINUOUS, "independentReplicas": True},
+            "restoring": {"restoring": True, "replicas": 0},
         }
         for text, values in mistakes.items():
             with self.subTest(text), self.assertRaisesRegex(Problem, text):
                 render(values)
+
+    def test_only_the_sidecar_needs_a_later_kubernetes(self) -> None:
+        self.assertIn("CronJob/accounts-backup", render({"backup": REPOSITORY}, "--kube-version=1.27.0"))
+        self.assertNotIn("CronJob/accounts-backup", render({"backup": CONTINUOUS}, "--kube-version=1.29.0-eks-1"))
+        with self.assertRaisesRegex(Problem, "Kubernetes 1.29"):
+            render({"backup": CONTINUOUS}, "--kube-version=1.28.9")
+
+    def test_a_restore_stops_the_service_and_its_backups(self) -> None:
+        objects = render({"backup": CONTINUOUS | {"claim": "c"}, "restoring": True})
+        pod = objects["StatefulSet/accounts"]["spec"]["template"]["spec"]
+        self.assertEqual([one["name"] for one in pod.get("initContainers", []) + pod["containers"]], ["restore"])
+        self.assertTrue(objects["CronJob/accounts-backup"]["spec"]["suspend"])
 
     def test_the_backup_job_gets_its_token(self) -> None:
         job = render({"backup": {"claim": "c", "tokenSecret": "s"}})["CronJob/accounts-backup"]
@@ -137,10 +158,10 @@ class ControlPlaneTest(unittest.TestCase):
         pods = self.api.call("GET", f"{CORE}/pods?labelSelector={selector}")["items"]
         return [pod["metadata"]["name"] for pod in pods]
 
-    def start_backup(self) -> Any:
+    def start_backup(self, name: str) -> Any:
         batch = f"/apis/batch/v1/namespaces/{NAMESPACE}"
         job = self.api.call("GET", f"{batch}/cronjobs/accounts-backup")["spec"]["jobTemplate"]["spec"]
-        self.api.call("POST", f"{batch}/jobs", {"metadata": {"name": "now"}, "spec": job})
+        self.api.call("POST", f"{batch}/jobs", {"metadata": {"name": name}, "spec": job})
         return job["template"]["spec"]
 
     def test_only_a_new_installation_gains_the_edition_and_upgrades_keep_it(self) -> None:
@@ -170,9 +191,16 @@ class ControlPlaneTest(unittest.TestCase):
 
     def test_a_restricted_namespace_admits_a_single_service_and_a_cluster(self) -> None:
         self.install("single", SINGLE)
+        secured = SINGLE | {"backup": CONTINUOUS | {"claim": "c", "tokenSecret": "s"}, "tls": {"adminSecret": "s"}}
+        self.install("followed", secured)
+        self.install("restored", secured | {"restoring": True})
+        self.install(RELEASE, manual_values(without="claim:"))
+        self.start_backup("remote")
         self.install(RELEASE, manual_values())
-        backup = self.start_backup()
-        wait_for(lambda: len(self.pods({})) == 5, "four instances and the backup have pods")
+        backup = self.start_backup("local")
+        wait_for(lambda: len(self.pods({})) == 8, "six instances and two backups have pods")
+        sidecar = self.api.call("GET", f"{CORE}/pods/followed-0")["spec"]["initContainers"][0]
+        self.assertEqual(sidecar["restartPolicy"], "Always")
 
         clients, peers = (self.api.call("GET", f"{CORE}/services/{name}")["spec"]
                           for name in ("accounts", "accounts-pods"))

@@ -53,8 +53,8 @@ class Pod:
         self.volumes = volumes
         self.spec = objects[f"StatefulSet/{RELEASE}"]["spec"]["template"]["spec"]
         self.container = self.spec["containers"][0]
-        names = [port["name"] for port in self.container["ports"]]
-        self.ports = dict(zip(names, free_ports(len(names)), strict=True))
+        names = [port["name"] for port in self.container.get("ports", [])]
+        self.ports = dict(zip(names, free_ports(len(names)) if names else [], strict=True))
         self.log = volumes / f"{self.name}.log"
         self.child: subprocess.Popen[bytes] | None = None
         self.tls = ssl.create_default_context(cafile=volumes / "authority" / "ca.pem")
@@ -66,16 +66,20 @@ class Pod:
         folder.mkdir(exist_ok=True)
         return folder
 
-    def _arguments(self, spec: Any) -> list[str]:
-        container = spec["containers"][0]
+    def _localize(self, spec: Any, container: Any, texts: list[str]) -> list[str]:
         places = {f"{one['mountPath']}/": f"{self._folder(spec, one['name'])}/" for one in container["volumeMounts"]}
         pattern = re.compile("|".join(map(re.escape, places)))
-        arguments = [self.relocate(one.replace("$(POD_NAME)", self.name)) for one in container["args"]]
-        return [pattern.sub(lambda found: places[found[0]], one) for one in arguments]
+        arguments = [self.relocate(one.replace("$(POD_NAME)", self.name)) for one in texts]
+        return [pattern.sub(lambda found: places[found[0]], f"{one}/")[:-1] for one in arguments]
+
+    def _command(self, program: str, spec: Any, container: Any, arguments: list[str] | None = None) -> list[str]:
+        variables = [f"{one['name']}={one['value']}" for one in container.get("env", []) if "value" in one]
+        return ["env", *self._localize(spec, container, variables), program,
+                *self._localize(spec, container, arguments or container["args"])]
 
     def relocate(self, argument: str) -> str:
         for host in ("0.0.0.0", f"{self.name}.{POD_DOMAIN}"):
-            for port in self.container["ports"]:
+            for port in self.container.get("ports", []):
                 argument = argument.replace(f"{host}:{port['containerPort']}", self.address(port["name"]))
         assert not re.search(r"0\.0\.0\.0|\.svc\.", argument), f"this is not an address of the pod: {argument}"
         return argument
@@ -84,7 +88,14 @@ class Pod:
         return f"{HOST}:{self.ports[port]}"
 
     def start(self) -> None:
-        self.child = process.start([self.program, *self._arguments(self.spec)], self.log, attached=True)
+        self.child = process.start(self._command(self.program, self.spec, self.container), self.log, attached=True)
+
+    def start_sidecar(self, tool: str) -> subprocess.Popen[bytes]:
+        return process.start(self._command(tool, self.spec, self.spec["initContainers"][0]), self.log, attached=True)
+
+    def execute(self, program: str, *arguments: str) -> str:
+        """Like `kubectl exec`."""
+        return run_program(*self._command(program, self.spec, self.container, list(arguments))).stdout
 
     def stop(self) -> int:
         assert self.child
@@ -106,8 +117,8 @@ class Pod:
         return sum(web.metric_values(web.ask(f"http://{self.address('admin')}/metrics").body, name))
 
     def back_up(self, tool: str) -> str:
-        job = self.objects[f"CronJob/{RELEASE}-backup"]["spec"]["jobTemplate"]["spec"]
-        return run_program(tool, *self._arguments(job["template"]["spec"])).stdout
+        job = self.objects[f"CronJob/{RELEASE}-backup"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+        return run_program(*self._command(tool, job, job["containers"][0])).stdout
 
     def request(self, method: str, path: str, document: object = None) -> web.Answer:
         """Sends it once, without a retry."""

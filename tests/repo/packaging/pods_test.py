@@ -6,6 +6,7 @@ usage: pods_test.py ACCOUNTS DAYBOOK
 import concurrent.futures
 import pathlib
 import random
+import re
 import ssl
 import sys
 import tempfile
@@ -16,13 +17,14 @@ import uuid
 from typing import Any
 
 sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from chart import need_helm, render
+from chart import CONTINUOUS, REPOSITORY, need_helm, render
 from examples.accounts.demo.partner import Partner
 from pods import Pod, cluster_values, renew_certificate
 from stack import process
 from stack.base import HOST
 from stack.kafka import Broker
 from tests.data_fault import data_fault
+from tests.needs import need_programs
 from tests.system.service import run_program, wait_for
 
 CALLERS = 4
@@ -118,7 +120,52 @@ class PodsTest(unittest.TestCase):
         self.assertFalse(missing, data_fault("the backup lacks writes that were acknowledged before it"))
 
 
+class RepositoryTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.volumes = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        renew_certificate(self.volumes)
+        (self.volumes / "rclone").mkdir()
+        (self.volumes / "rclone/rclone.conf").write_text(f"[vault]\ntype=alias\nremote={self.volumes}/s3\n", "utf-8")
+        partner = Partner()
+        self.addCleanup(partner.close)
+        self.values = {"tls": {"secret": "certificate"}, "shutdownDelaySeconds": 0,
+                       "extraVolumes": [{"name": "safe", "persistentVolumeClaim": {"claimName": "safe"}}],
+                       "extraVolumeMounts": [{"name": "safe", "mountPath": "/safe"}],
+                       "settings": {"open_access": True, "validator_url": partner.url, "bank_url": partner.url,
+                                    "erasure_register": "/safe/erasures"}}
+
+    def pod(self, **values: Any) -> Pod:
+        pod = Pod(render(self.values | values), 0, ACCOUNTS, self.volumes)
+        self.addCleanup(pod.kill)
+        return pod
+
+    def test_the_sidecar_uploads_the_last_write_and_the_job_continues_after_a_restore(self) -> None:
+        pod = self.pod(backup=CONTINUOUS | {"init": True})
+        sidecar = self.enterContext(pod.start_sidecar(TOOL))
+        self.addCleanup(sidecar.kill)
+        pod.start()
+        wait_for(lambda: pod.probe("readiness") == 200 and pod.metric("backup_lag_seconds") == 0, "a base is stored")
+        self.assertLess(pod.create_account("last").status, 300)
+        self.assertEqual(pod.stop(), 0, process.tail(pod.log))
+        sidecar.terminate()
+        self.assertEqual(sidecar.wait(30), 0, process.tail(pod.log))
+
+        restoring = self.pod(backup=CONTINUOUS, restoring=True)
+        restoring.execute("rm", "--recursive", "/data/service", "/safe/erasures")
+        restoring.execute(TOOL, "restore", "rclone:vault:accounts", "/data/service",
+                          "--erasure_register=/safe/erasures")
+        pod = self.pod(backup=REPOSITORY)
+        pod.start()
+        wait_for(lambda: pod.probe("readiness") == 200 and pod.holders() == {"last"}, "the last write is restored")
+        with self.assertRaises(AssertionError) as refusal:
+            pod.back_up(TOOL)
+        [timeline] = re.findall(r"--accept_timeline=(\w+)", str(refusal.exception))
+        pod.objects = render(self.values | {"backup": REPOSITORY | {"acceptTimeline": timeline}})
+        pod.back_up(TOOL)
+
+
 if __name__ == "__main__":
     ACCOUNTS, TOOL = sys.argv[1:3]
     need_helm()
+    need_programs("rclone")
     unittest.main(argv=sys.argv[:1], verbosity=2)

@@ -60,7 +60,7 @@ each service a folder or repository of its own.
 For a repository:
 
   --init                    create the repository. Use it only once: a wrong encryption password looks like a new bucket
-  --keep_for=TIME           afterwards, remove what no restore within this time needs, such as 7d; at least a day is kept
+  --keep_for=TIME           remove what no restore within this time needs, such as 7d; at least a day is kept
   --accept_timeline=ID      continue the repository with a service that was restored or promoted
   --erasure_register=FILE   read the service's erasure register here, if its own path does not lead to it
   --full                    upload every file again, for example after daybook verify has found damage

@@ -18,6 +18,7 @@
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/message_reader.h"
+#include "daybook/tool/repository/repository.h"
 #include "daybook/tool/stored_models.h"
 
 namespace daybook::tool {
@@ -81,6 +82,8 @@ absl::Status RunConsole(const std::vector<std::string>& arguments, std::ostream&
   DAYBOOK_ASSIGN_OR_RETURN(const auto port, call.Number("port", 0));
   if (call.words().size() != 1) return absl::InvalidArgumentError("name a data directory or a backup");
   const std::string& name = call.words()[0];
+  if (Repository::IsNamedBy(name))
+    return absl::InvalidArgumentError(name + " is a repository. Restore it into a directory, and name that");
   if (IsAdminAddress(name))
     return absl::InvalidArgumentError("a running service has its own console. Open " + name + " in a browser");
   if (std::error_code error; !std::filesystem::exists(name, error) && !error)

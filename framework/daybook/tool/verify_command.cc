@@ -238,9 +238,11 @@ absl::Status VerifyRepository(const Arguments& call, std::ostream& out) {
     const boost::json::object result = {
         {"spans", spans}, {"sound", false}, {"damaged_files", boost::json::value_from(faults)}};
     out << (call.Has("json") ? boost::json::serialize(result) : absl::StrJoin(faults, "\n")) << "\n";
-    return absl::DataLossError(absl::StrCat(repository.name(), " is damaged in ", faults.size(),
-                                            faults.size() == 1 ? " place" : " places", ", first: ", faults.front(),
-                                            ". Protect the present data with daybook backup --full"));
+    return absl::DataLossError(
+        absl::StrCat(repository.name(), " is damaged in ", faults.size(), faults.size() == 1 ? " place" : " places",
+                     ", first: ", faults.front(),
+                     ". Protect the present data with daybook backup --full. The damage is reported until "
+                     "--keep_for has removed the backups that it affects"));
   }
   DAYBOOK_ASSIGN_OR_RETURN(const ScratchFolder scratch, ScratchFolder::Make());
   const std::filesystem::path data = scratch.path() / "data";

@@ -150,7 +150,7 @@ SHARED_INTERNAL = {
     "daybook/store/internal/history_file.h": {"app", "topics", "tool"},
     "daybook/store/internal/register_file.h": {"erasure", "tool"},
     "daybook/store/internal/split_streams.h": {"cluster", "app", "topics", "tool"},
-    "daybook/store/rocks/internal/commit_tap.h": {"app"},
+    "daybook/store/rocks/internal/commit_tap.h": {"app", "tool"},
     "daybook/store/rocks/internal/directory_check.h": {"app", "erasure", "topics", "tool"},
     "daybook/store/rocks/internal/log_rewrite.h": {"app", "erasure", "tool"},
     "daybook/store/rocks/internal/scrub.h": {"topics"},

@@ -55,6 +55,7 @@ class ProcessTest(unittest.TestCase):
         brokers = f"--kafka_brokers=127.0.0.1:{unused.getsockname()[1]}"
         for flags, env, told in ((["--nope"], {}, "nope"), (["--outcome_retention=soon"], {}, "outcome_retention"),
                                  (["--bos_records=x"], {}, "--bos_instance"),
+                                 (["--bos_records=x", "--bos_instance=uk", "--continuous_backup"], {}, "Import the"),
                                  (["--tls_key_file=x"], {}, "--tls_certificate_file"),
                                  (["--read_clients_header=X-Read"], {}, "write_clients_header"),
                                  (["--caller_rate=-1"], {}, "limit"), (["--callers_max=0"], {}, "--callers_max"),

@@ -121,6 +121,11 @@ absl::Duration CommitBuffer::Lag() const {
   return clock_.Monotonic() - (gap_since_ ? *gap_since_ : added_.front().at);
 }
 
+void CommitBuffer::InheritLag(absl::Duration lag) {
+  const absl::MutexLock lock(&mu_);
+  gap_since_ = std::min(gap_since_.value_or(absl::InfiniteDuration()), clock_.Monotonic() - lag);
+}
+
 bool CommitBuffer::AwaitRestorable(absl::Duration timeout) const {
   const absl::MutexLock lock(&mu_);
   return mu_.AwaitWithTimeout(absl::Condition(this, &CommitBuffer::IsRestorable), timeout);

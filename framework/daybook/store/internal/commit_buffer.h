@@ -70,8 +70,10 @@ class CommitBuffer {
   // Drops the commits before `offset`, which a backup has stored. It ignores an earlier chain.
   void Release(std::string_view chain, std::uint64_t offset, Base base);
 
-  // The age of the oldest commit that cannot be restored. Those of an earlier process count from this one's start.
+  // The age of the oldest commit that cannot be restored. Those of an earlier process count from this one's start,
+  // or from `lag` ago if InheritLag was called.
   absl::Duration Lag() const;
+  void InheritLag(absl::Duration lag);
   // Returns whether all commits became restorable in time.
   bool AwaitRestorable(absl::Duration timeout) const;
 

@@ -1,6 +1,7 @@
 #include "daybook/tool/repository/catalog.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -32,6 +33,15 @@ void AddManifest(const std::string& object, FoundBackup backup, Catalog& catalog
   catalog.backups.push_back(std::move(backup));
 }
 
+// A base can be stored before the segments that lead to it. If these never follow, the time before it is a gap.
+bool Continues(const FoundBackup& backup, const Span& span, const std::vector<Segment>& segments) {
+  const auto& place = backup.list.chain;
+  const auto& last = span.backups.back()->list.chain;
+  if (!place || !last) return false;
+  return place->offset <= last->offset ||
+         std::ranges::any_of(segments, [&](const Segment& segment) { return segment.end >= place->offset; });
+}
+
 }  // namespace
 
 absl::StatusOr<Catalog> Catalog::Read(const Repository& repository, const std::set<std::string>& skipped) {
@@ -48,10 +58,11 @@ absl::StatusOr<Catalog> Catalog::Read(const Repository& repository, const std::s
   DAYBOOK_RETURN_IF_ERROR(
       repository.ForEach(manifests, catalog.listing, [&](std::size_t i, const absl::StatusOr<fs::path>& file) {
         absl::StatusOr<FoundBackup> backup = ParseManifest(repository, manifests[i], file);
-        if (backup.ok()) {
-          AddManifest(manifests[i], *std::move(backup), catalog);
-        } else {
+        const auto is_skipped = [&](const BackedUpFile& one) { return skipped.contains(one.object); };
+        if (!backup.ok()) {
           catalog.unreadable[manifests[i]] = backup.status();
+        } else if (std::ranges::none_of(backup->list.files, is_skipped)) {
+          AddManifest(manifests[i], *std::move(backup), catalog);
         }
         return absl::OkStatus();
       }));
@@ -62,10 +73,10 @@ std::vector<Span> Catalog::Spans() const {
   std::vector<Span> spans;
   for (const FoundBackup& backup : backups) {
     Span span = {.from = TimeOf(backup), .chain = backup.list.chain ? backup.list.chain->chain : ""};
-    if (const auto known = span.chain.empty() ? spans.end() : std::ranges::find(spans, span.chain, &Span::chain);
-        known != spans.end()) {
+    const auto known = std::ranges::find(spans.rbegin(), spans.rend(), span.chain, &Span::chain);
+    if (known != spans.rend() && Continues(backup, *known, SegmentsOf(span.chain))) {
       span = std::move(*known);
-      spans.erase(known);
+      spans.erase(std::prev(known.base()));
     }
     span.until = std::max(span.until, TimeOf(backup));
     span.backups.push_back(&backup);

@@ -15,7 +15,7 @@
 
 namespace daybook::tool {
 
-// The moments that a chain restores, or the one moment of a backup without a chain.
+// Consecutive moments that a chain restores, or the one moment of a backup without a chain.
 struct Span {
   Timestamp from;
   Timestamp until;
@@ -25,7 +25,7 @@ struct Span {
 
 // What a repository holds at one moment. Thread safety: a value type.
 struct Catalog {
-  // Downloads all manifests, and ignores the objects in `skipped`.
+  // Downloads all manifests, and ignores the objects in `skipped` and the backups that need them.
   static absl::StatusOr<Catalog> Read(const Repository& repository, const std::set<std::string>& skipped = {});
 
   // In the order of their last backups.

@@ -1,6 +1,7 @@
 #include "daybook/tool/repository/check.h"
 
 #include <map>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
@@ -27,9 +28,9 @@ absl::Status CheckFileObjects(const Repository& repository, const Catalog& catal
   });
 }
 
-absl::Status CheckSegments(const Repository& repository, const Catalog& catalog, const Span& span,
+absl::Status CheckSegments(const Repository& repository, const Catalog& catalog, const std::string& chain,
                            FaultsByObject& faults) {
-  const std::vector<Segment>& segments = catalog.SegmentsOf(span.chain);
+  const std::vector<Segment>& segments = catalog.SegmentsOf(chain);
   std::vector<std::string> objects;
   for (const Segment& segment : segments) objects.push_back(segment.object());
   return repository.ForEach(objects, catalog.listing, [&](std::size_t i, const Downloaded& file) {
@@ -57,10 +58,12 @@ absl::StatusOr<std::vector<std::string>> CheckObjects(const Repository& reposito
   DAYBOOK_ASSIGN_OR_RETURN(const StoredRegister stored, StoredRegister::Read(repository, catalog.listing));
   faults.insert(stored.damaged().begin(), stored.damaged().end());
   DAYBOOK_RETURN_IF_ERROR(CheckFileObjects(repository, catalog, faults));
+  std::set<std::string> chains;
   for (const Span& span : catalog.Spans()) {
     for (const absl::Status& hole : FindHoles(repository, catalog, span)) texts.emplace_back(hole.message());
-    DAYBOOK_RETURN_IF_ERROR(CheckSegments(repository, catalog, span, faults));
+    chains.insert(span.chain);
   }
+  for (const std::string& chain : chains) DAYBOOK_RETURN_IF_ERROR(CheckSegments(repository, catalog, chain, faults));
   DAYBOOK_RETURN_IF_ERROR(ForgetPruned(repository, catalog, faults));
   for (const auto& [object, fault] : faults) texts.emplace_back(fault.message());
   return texts;

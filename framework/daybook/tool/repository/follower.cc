@@ -20,9 +20,12 @@
 namespace daybook::tool {
 namespace {
 
+using store::internal::ChainPlace;
 using store::internal::CommitBuffer;
 
 constexpr absl::Duration kFeedPoll = absl::Milliseconds(250);
+constexpr absl::Duration kErrorRetry = absl::Seconds(1);
+constexpr absl::Duration kRefusalRetry = absl::Seconds(10);
 constexpr absl::Duration kFirstBaseRetry = absl::Seconds(3);
 constexpr absl::Duration kLongRetry = absl::Minutes(1);
 constexpr absl::Duration kRegisterDelay = absl::Seconds(2);  // the service registers an erasure within a second
@@ -42,16 +45,16 @@ class BaseJob {
     std::optional<AcceptedChain> accepted;
     std::optional<Backup> stored;
     std::optional<absl::Status> end;
-    std::size_t removed = 0;
+    absl::StatusOr<std::size_t> removed = 0;
   };
 
-  // With an `idle_chain`, it only prunes.
-  BaseJob(const FollowOptions& options, std::string idle_chain)
+  // It makes no backup of a service that is still at `last_base`.
+  BaseJob(const FollowOptions& options, ChainPlace last_base)
       : thread_(daybook::internal::StartThread(
-            "base-backup", [this, &options, idle_chain = std::move(idle_chain)](const std::stop_token& stop) {
+            "base-backup", [this, &options, last_base = std::move(last_base)](const std::stop_token& stop) {
               absl::Status end;
               try {
-                end = Run(options, idle_chain, stop);
+                end = Run(options, last_base, stop);
               } catch (const std::exception& error) {  // from the file system or from Boost.JSON
                 end = absl::UnavailableError(error.what());
               }
@@ -65,24 +68,24 @@ class BaseJob {
   }
 
  private:
-  absl::Status Run(const FollowOptions& options, std::string chain, const std::stop_token& stop) {
+  absl::Status Run(const FollowOptions& options, const ChainPlace& last_base, const std::stop_token& stop) {
     DAYBOOK_ASSIGN_OR_RETURN(const Repository repository,
                              Repository::Open(options.repository, Repository::IfEmpty::kRefuse, stop));
-    if (chain.empty()) {
-      DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Upload> upload, Upload::Prepare(repository, options.upload));
-      chain = upload->place().value_or(store::internal::ChainPlace()).chain;
-      {
-        const absl::MutexLock lock(&mu_);
-        news_.accepted = {chain, upload->register_path(), upload->stored_register()};
-      }
+    DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Upload> upload, Upload::Prepare(repository, options.upload));
+    const ChainPlace place = upload->place().value_or(ChainPlace());
+    {
+      const absl::MutexLock lock(&mu_);
+      news_.accepted = {place.chain, upload->register_path(), upload->stored_register()};
+    }
+    if (place.chain != last_base.chain || place.offset != last_base.offset) {
       DAYBOOK_ASSIGN_OR_RETURN(Backup made, upload->Finish());
       const absl::MutexLock lock(&mu_);
       news_.stored = std::move(made);
     }
-    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t removed,
-                             Prune(repository, {options.keep_for, Clock::System().Now(), chain}));
+    upload.reset();
+    absl::StatusOr<std::size_t> removed = Prune(repository, {options.keep_for, Clock::System().Now(), place.chain});
     const absl::MutexLock lock(&mu_);
-    news_.removed = removed;
+    news_.removed = std::move(removed);
     return absl::OkStatus();
   }
 
@@ -106,13 +109,23 @@ class Follower {
     DAYBOOK_RETURN_IF_ERROR(CollectBase());
     DAYBOOK_ASSIGN_OR_RETURN(const CommitFeed::State state, Poll());
     const CommitBuffer::Backlog& backlog = state.backlog;
-    if (when == Urgency::kWhenDue) StartBaseIfDue(backlog.end);
+    if (when == Urgency::kWhenDue) StartBaseIfDue();
     if (accepted_.chain != backlog.end.chain) return absl::OkStatus();
     const std::uint64_t bytes = backlog.end.offset - backlog.begin;
     const bool is_urgent = when == Urgency::kNow || state.is_stopping || bytes >= kSegmentBytes;
     if (bytes == 0 || (!is_urgent && backlog.age < options_.upload_every)) return AddErasures();
-    DAYBOOK_RETURN_IF_ERROR(UploadSegment(backlog, is_urgent ? absl::ZeroDuration() : kRegisterDelay));
+    // A service that stops has registered all erasures.
+    DAYBOOK_RETURN_IF_ERROR(UploadSegment(backlog, state.is_stopping ? absl::ZeroDuration() : kRegisterDelay));
     return Poll().status();
+  }
+
+  // Uploads the last commits. If the service has already stopped, its last report tells whether any are missing.
+  absl::Status Finish() {
+    const absl::Status last = Step(Urgency::kNow);
+    if (has_base() && (last.ok() || stored_.offset == reported_end_)) return absl::OkStatus();
+    return absl::UnavailableError(absl::StrCat(
+        "the last writes are not backed up: ", last.ok() ? "the base backup was unfinished" : last.message(),
+        ". Keep the data directory, and run daybook backup again"));
   }
 
   // Prints an error once, and again every minute while it lasts.
@@ -137,9 +150,11 @@ class Follower {
         stored_.chain, stored_.offset, has_base() ? CommitBuffer::Base::kStored : CommitBuffer::Base::kPending);
     if (!state.ok()) {
       feed_.reset();
-      return state;
+      if (!absl::IsPermissionDenied(state.status())) return state;
+      return absl::UnavailableError("the service has restarted");  // it has a new ticket
     }
     const CommitBuffer::Backlog& backlog = state->backlog;
+    reported_end_ = backlog.end.offset;
     if (backlog.end.chain == stored_.chain && backlog.begin == stored_.offset) return state;
     // Within one chain, this means that another follower has taken commits meanwhile.
     if (!stored_.chain.empty()) Say("the service has restarted, or its buffer has overflowed: a new base is needed");
@@ -149,10 +164,9 @@ class Follower {
     return state;
   }
 
-  void StartBaseIfDue(const store::internal::ChainPlace& end) {
+  void StartBaseIfDue() {
     if (job_ != nullptr || MonotonicNow() < base_due_) return;
-    const bool is_idle = has_base() && base_.offset == end.offset;
-    job_ = std::make_unique<BaseJob>(options_, is_idle ? end.chain : "");
+    job_ = std::make_unique<BaseJob>(options_, base_);
     base_due_ = MonotonicNow() + options_.base_every;
   }
 
@@ -162,11 +176,12 @@ class Follower {
     if (news.accepted) accepted_ = *std::move(news.accepted);
     if (news.stored) {
       const FoundBackup& made = news.stored->backup;
-      base_ = made.list.chain.value_or(store::internal::ChainPlace());
+      base_ = made.list.chain.value_or(ChainPlace());
       Say(absl::StrCat(made.path.string(), ": ", made.list.Describe(), "; ", SizeText(made.list.bytes()), ", of which ",
                        SizeText(news.stored->copied_bytes), " had to be uploaded"));
     }
-    if (news.removed > 0) Say(absl::StrCat("old backups removed: ", news.removed));
+    if (!news.removed.ok()) Say(absl::StrCat(news.removed.status().message(), ". Retrying after the next base"));
+    if (news.removed.value_or(0) > 0) Say(absl::StrCat("old backups removed: ", *news.removed));
     if (!news.end) return absl::OkStatus();
     job_.reset();
     const bool is_refused = IsBackupRefusal(*news.end);
@@ -204,8 +219,9 @@ class Follower {
   std::ostream& out_;
   std::optional<Repository> repository_;
   std::optional<CommitFeed> feed_;
-  store::internal::ChainPlace stored_;  // the end of the uploaded segments
-  store::internal::ChainPlace base_;    // the last base that this process has stored
+  ChainPlace stored_;  // the end of the uploaded segments
+  ChainPlace base_;    // the last base that this process has stored
+  std::uint64_t reported_end_ = 0;
   AcceptedChain accepted_;
   absl::Duration base_due_;
   bool is_failing_ = false;
@@ -221,10 +237,11 @@ absl::Status Follow(const FollowOptions& options, const std::function<bool()>& s
     const absl::Status status = follower.Step(Follower::Urgency::kWhenDue);
     if (IsBackupRefusal(status) && !options.retries_refusals) return status;
     follower.Report(status);
-    daybook::internal::Sleep(status.ok() ? kFeedPoll : 4 * kFeedPoll);
+    const absl::Duration pause = IsBackupRefusal(status) ? kRefusalRetry : kErrorRetry;
+    const absl::Duration next = MonotonicNow() + (status.ok() ? kFeedPoll : pause);
+    while (MonotonicNow() < next && !should_stop()) daybook::internal::Sleep(kFeedPoll);
   }
-  follower.Report(follower.Step(Follower::Urgency::kNow));
-  return absl::OkStatus();
+  return follower.Finish();
 }
 
 }  // namespace daybook::tool

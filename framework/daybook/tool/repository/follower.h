@@ -24,6 +24,7 @@ struct FollowOptions {
 
 // Backs up a service continuously until `should_stop` returns true, and then uploads its last commits. It retries
 // every error except a BackupRefusal, and reports errors and base backups to `out`.
+// kUnavailable: it has stopped, and knows of commits that cannot be restored.
 //
 // Thread safety: a free function.
 // Invariants:

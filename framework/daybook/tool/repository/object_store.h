@@ -32,6 +32,7 @@ class ObjectStore {
   // Stores each file under its key.
   virtual absl::Status Upload(const std::map<std::string, std::filesystem::path>& files) = 0;
   // Makes the objects readable under their names in an empty folder. After an error, some may be there.
+  // kDataLoss: at least one is damaged, so that it cannot be decrypted.
   virtual absl::Status Download(const std::vector<std::string>& names, const std::filesystem::path& into) = 0;
   virtual absl::Status Remove(const std::vector<std::string>& names) = 0;
 };

@@ -19,11 +19,15 @@ constexpr absl::Duration kOrphanGrace = absl::Hours(7 * 24);
 // Returns the manifests that restore no time after `start`, and that a backup from before `start` has superseded.
 std::set<std::string> ExpiredManifests(const Catalog& catalog, Timestamp start, const std::string& live_chain) {
   std::set<std::string> expired;
+  const FoundBackup* live_base = nullptr;
+  for (const FoundBackup& backup : catalog.backups) {
+    if (backup.list.chain && backup.list.chain->chain == live_chain) live_base = &backup;
+  }
   for (const Span& span : catalog.Spans()) {
     for (std::size_t i = 0; i < span.backups.size(); ++i) {
       const FoundBackup* const backup = span.backups[i];
       const bool is_last = i + 1 == span.backups.size();
-      if (backup == &catalog.backups.back() || (is_last && !span.chain.empty() && span.chain == live_chain)) continue;
+      if (backup == &catalog.backups.back() || backup == live_base) continue;
       const Timestamp needed_until = is_last ? span.until : TimeOf(*span.backups[i + 1]);
       if (needed_until <= start && TimeOf(*std::next(backup)) <= start) expired.insert(ManifestOf(*backup));
     }

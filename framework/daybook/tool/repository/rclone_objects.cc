@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -12,6 +13,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -88,10 +90,25 @@ absl::StatusOr<Finished> RunToEnd(std::vector<std::string> command, std::string_
   return finished;
 }
 
-// rclone's last line is its summary.
-std::string LastLineOf(const std::string& errors) {
-  const absl::string_view text = absl::StripAsciiWhitespace(errors);
-  return std::string(text.substr(text.rfind('\n') + 1).substr(0, kRcloneErrorBytesMax));
+// rclone's last message is its summary. It can have several lines.
+std::string LastMessageOf(const std::string& errors) {
+  std::string message;
+  for (const absl::string_view line : absl::StrSplit(errors, '\n', absl::SkipWhitespace())) {
+    if (absl::ascii_isdigit(static_cast<unsigned char>(line.front()))) message.clear();  // the date of a new one
+    absl::StrAppend(&message, message.empty() ? "" : " ", absl::StripAsciiWhitespace(line));
+  }
+  return message.substr(0, kRcloneErrorBytesMax);
+}
+
+// rclone reports damage in the last block of an encrypted object as an unexpected end.
+bool ShowsDamage(const std::string& errors) {
+  constexpr std::array kSigns = {"failed to authenticate decrypted block",
+                                 "not an encrypted file",
+                                 "too short to be encrypted",
+                                 "truncated block header",
+                                 "corrupted on transfer",
+                                 "unexpected EOF"};
+  return std::ranges::any_of(kSigns, [&](const char* sign) { return absl::StrContains(errors, sign); });
 }
 
 // Each line is a size, a space and a name.
@@ -155,7 +172,7 @@ class RcloneObjects final : public ObjectStore {
     return ParseListing(*output);
   }
 
-  // Returns the standard output. kNotFound: the bucket or folder does not exist.
+  // Returns the standard output. kNotFound: the bucket or folder does not exist. kDataLoss: as for Download.
   absl::StatusOr<std::string> Run(std::vector<std::string> command, const std::vector<std::string>& paths,
                                   std::string_view input) const {
     const std::string action = command.front();
@@ -172,7 +189,8 @@ class RcloneObjects final : public ObjectStore {
           "from https://rclone.org/install/. Then define the remote with `rclone config`");
     }
     const std::string text =
-        absl::StrCat("rclone ", action, " failed for ", remote_, ": ", LastLineOf(finished.errors));
+        absl::StrCat("rclone ", action, " failed for ", remote_, ": ", LastMessageOf(finished.errors));
+    if (paths.front() == remote_ && action == "copy" && ShowsDamage(finished.errors)) return absl::DataLossError(text);
     return finished.code == kRcloneFolderNotFound ? absl::NotFoundError(text) : absl::UnavailableError(text);
   }
 

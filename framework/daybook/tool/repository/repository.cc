@@ -168,11 +168,16 @@ absl::Status Repository::Remove(const std::vector<std::string>& objects) const {
 }
 
 absl::StatusOr<fs::path> Repository::CheckDownload(const std::string& object, const Listing& listing,
-                                                   const fs::path& folder, const absl::Status& downloaded) const {
+                                                   const fs::path& folder, absl::Status downloaded) const {
   if (!listing.contains(object)) return absl::DataLossError(PathOf(object) + " is missing");
-  std::error_code error;
-  const std::uintmax_t bytes = fs::file_size(folder / object, error);
-  if (!error && bytes == listing.at(object)) return folder / object;
+  const auto is_complete = [&] {
+    std::error_code error;
+    return fs::file_size(folder / object, error) == listing.at(object) && !error;
+  };
+  // The damaged object may be another one of the batch.
+  if (!is_complete() && absl::IsDataLoss(downloaded)) downloaded = objects_->Download({object}, folder);
+  if (is_complete()) return folder / object;
+  if (absl::IsDataLoss(downloaded)) return Annotate(downloaded, PathOf(object) + " is damaged");
   return absl::UnavailableError(
       absl::StrCat(PathOf(object), " cannot be downloaded", downloaded.ok() ? "" : ": ", downloaded.message()));
 }

@@ -77,7 +77,7 @@ class Repository {
   absl::Status CheckMarked(const Listing& listing) const;
   absl::StatusOr<std::filesystem::path> CheckDownload(const std::string& object, const Listing& listing,
                                                       const std::filesystem::path& folder,
-                                                      const absl::Status& downloaded) const;
+                                                      absl::Status downloaded) const;
 
   std::string name_;
   std::shared_ptr<ObjectStore> objects_;

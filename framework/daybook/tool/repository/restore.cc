@@ -67,7 +67,7 @@ absl::Status DownloadBase(const Repository& repository, const Listing& listing, 
     const absl::Status copied = CheckFileObject(repository, file, downloaded, data / file.path);
     if (!absl::IsDataLoss(copied) && downloaded.ok()) return copied;
     return {copied.code(), absl::StrCat(copied.message(), ". It holds ", file.path,
-                                        ". To use an earlier backup, add --skip=", ManifestOf(base))};
+                                        ". To use an earlier backup, add --skip=", file.object)};
   };
   return repository.ForEach(objects, listing, copy, room);
 }

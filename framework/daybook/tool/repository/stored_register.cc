@@ -35,6 +35,10 @@ absl::StatusOr<StoredRegister> StoredRegister::Read(const Repository& repository
   }
   const auto add = [&](std::size_t i, const absl::StatusOr<fs::path>& file) -> absl::Status {
     const std::string& object = stored.objects_[i];
+    if (absl::IsDataLoss(file.status())) {
+      stored.damaged_[object] = file.status();
+      return absl::OkStatus();
+    }
     DAYBOOK_RETURN_IF_ERROR(file.status());
     DAYBOOK_ASSIGN_OR_RETURN(const std::string checksum, RegisterChecksum(*file));
     if (!object.ends_with(checksum)) {

@@ -80,9 +80,14 @@ absl::Status Upload::OpenSource() {
   DAYBOOK_ASSIGN_OR_RETURN(next_, DescribeSource(*source_, options_.service));
   place_ = store::internal::ChainPlace::Parse(
       ReadFile(source_->directory() / store::internal::kChainPlaceFile).value_or(""));
-  if (!options_.starts_chain) return absl::OkStatus();
-  next_.list.chain = place_;
-  return place_ ? absl::OkStatus() : absl::UnavailableError("the service has restarted without --continuous_backup");
+  if (options_.starts_chain && !place_)
+    return absl::UnavailableError("the service has restarted without --continuous_backup");
+  // Any backup of a chain that is followed becomes its base, so that --full replaces a damaged one.
+  const auto has_chain = [this](const FoundBackup& other) {
+    return place_ && other.list.chain && other.list.chain->chain == place_->chain;
+  };
+  if (options_.starts_chain || std::ranges::any_of(catalog_.backups, has_chain)) next_.list.chain = place_;
+  return absl::OkStatus();
 }
 
 absl::Status Upload::CheckHistory() const {

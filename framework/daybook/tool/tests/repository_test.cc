@@ -183,13 +183,32 @@ TEST_F(RepositoryTest, ADamagedOrMissingPartOfABaseIsNamedAndCanBeSkipped) {
   const std::string file = ObjectsIn(kFileObjects).back();
   const std::string manifest = ObjectsIn(kManifestObjects).back();
   Damage(file);
-  EXPECT_THAT(Restore(), AllOf(HasSubstr(file + " is damaged"), HasSubstr("--skip=" + manifest)));
+  EXPECT_THAT(Restore(), AllOf(HasSubstr(file + " is damaged"), HasSubstr("--skip=" + file)));
+  EXPECT_EQ(Restore({.skipped = {file}}), "3");
   fs::remove(repository_.PathOf(file));
   EXPECT_THAT(Restore(), HasSubstr(file + " is missing"));
   EXPECT_THAT(Faults(), ElementsAre(HasSubstr(file)));
   Damage(manifest);
   EXPECT_THAT(Restore(), HasSubstr("--skip=" + manifest));
   EXPECT_EQ(Restore({.skipped = {manifest}}), "3");
+}
+
+TEST_F(RepositoryTest, ABaseWhoseSegmentsWereNeverUploadedFollowsAGap) {
+  AddBase();
+  const Timestamp end = AddSegment(1).until;
+  fs::remove(repository_.PathOf(AddSegment(1).object()));
+  AddBase();
+  EXPECT_THAT(Faults(), IsEmpty());
+  EXPECT_THAT(Restore({.before = times_.at(3)}), HasSubstr("nearest earlier time is " + FormatTimestamp(end)));
+  EXPECT_EQ(Restore(), "3");
+}
+
+TEST_F(RepositoryTest, AFullBackupReplacesTheDamagedBaseOfAChain) {
+  AddBase();
+  for (const std::string& file : ObjectsIn(kFileObjects)) fs::remove(repository_.PathOf(file));
+  ASSERT_EQ(BackUp(repository_, {.reuses_files = false}).status(), absl::OkStatus());
+  AddSegment(1);
+  EXPECT_EQ(Restore(), "2");
 }
 
 TEST_F(RepositoryTest, ARestoreHasEveryErasureWhicheverTimeItRestores) {

@@ -1,6 +1,7 @@
 #include "daybook/app/internal/admin/backup_feed.h"
 
 #include <boost/json.hpp>
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
@@ -24,6 +25,8 @@ namespace daybook::app::internal {
 namespace {
 
 constexpr char kBackupFeedFolder[] = "continuous-backup";  // holds the ticket; the follower locks it
+// Writes since this file's modification time may be unprotected. A shutdown without such writes removes it.
+constexpr char kProtectedUntilFile[] = "protected-until";
 constexpr std::size_t kFeedTicketBytes = 16;
 constexpr std::size_t kFeedPieceBytes = 1 << 20;  // commits wait while a piece is copied
 constexpr absl::Duration kFollowerSilenceMax = absl::Seconds(15);
@@ -55,6 +58,8 @@ absl::Status BackupFeed::Serve(Engine& engine, Host& host) {
   std::error_code error;
   store::internal::CreatePrivateFolders(folder, error);
   if (error) return absl::UnavailableError(absl::StrCat(folder.string(), ": ", error.message()));
+  protected_until_ = folder / kProtectedUntilFile;
+  DAYBOOK_RETURN_IF_ERROR(InheritLag());
   ticket_ = ToHex(daybook::internal::RandomBytes(kFeedTicketBytes));
   DAYBOOK_RETURN_IF_ERROR(daybook::internal::ReplaceFile(folder / store::internal::kBackupTicketFile, ticket_));
   for (const store::OpenStore& one : engine.stores()) {
@@ -70,6 +75,14 @@ absl::Status BackupFeed::Serve(Engine& engine, Host& host) {
             }));
   pages.Add(http::Method::kPost, "/continuous_backup/poll", http::Answering(std::bind_front(&BackupFeed::Poll, this)));
   pages.Add(http::Method::kPost, "/continuous_backup/read", http::Answering(std::bind_front(&BackupFeed::Read, this)));
+  return absl::OkStatus();
+}
+
+absl::Status BackupFeed::InheritLag() {
+  std::error_code missing;
+  const std::filesystem::file_time_type since = std::filesystem::last_write_time(protected_until_, missing);
+  if (missing) return daybook::internal::ReplaceFile(protected_until_, "");
+  buffer_->InheritLag(absl::FromChrono(std::chrono::file_clock::now() - since));
   return absl::OkStatus();
 }
 
@@ -90,6 +103,9 @@ absl::StatusOr<http::Response> BackupFeed::Poll(const http::Request& request) {
   std::uint64_t stored = 0;
   if (!absl::SimpleAtoi(words[1], &stored)) return absl::InvalidArgumentError("The offset must be a number.");
   buffer_->Release(words[0], stored, words[2] == "based" ? kStored : kPending);
+  std::error_code ignored;  // an earlier time only overstates the lag after a restart
+  const std::filesystem::file_time_type now = std::chrono::file_clock::now();
+  std::filesystem::last_write_time(protected_until_, now - absl::ToChronoNanoseconds(buffer_->Lag()), ignored);
   follower_until_s_ = absl::ToDoubleSeconds(MonotonicNow() + kFollowerSilenceMax);
   const store::internal::CommitBuffer::Backlog backlog = buffer_->backlog();
   return FeedResponse({{"begin", backlog.begin},
@@ -118,7 +134,12 @@ std::string BackupFeed::Warning() const {
 void BackupFeed::AwaitFollower() {
   is_stopping_ = true;
   const bool has_follower = absl::ToDoubleSeconds(MonotonicNow()) < follower_until_s_;
-  if (ticket_.empty() || buffer_->AwaitRestorable(has_follower ? kLastUploadMax : absl::ZeroDuration())) return;
+  if (ticket_.empty()) return;
+  if (buffer_->AwaitRestorable(has_follower ? kLastUploadMax : absl::ZeroDuration())) {
+    std::error_code ignored;
+    std::filesystem::remove(protected_until_, ignored);
+    return;
+  }
   Log(LogLevel::kWarning, "the continuous backup lacks the last writes until the service runs again",
       {{"lag_seconds", absl::ToDoubleSeconds(buffer_->Lag())}});
 }

@@ -2,6 +2,7 @@
 #define DAYBOOK_APP_INTERNAL_ADMIN_BACKUP_FEED_H_
 
 #include <atomic>
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
@@ -27,6 +28,7 @@ class BackupFeed {
   absl::Status Serve(Engine& engine, Host& host);
 
  private:
+  absl::Status InheritLag();
   // Returns the `count` words of the body that follow the ticket.
   absl::StatusOr<std::vector<std::string>> WordsOf(const http::Request& request, std::size_t count) const;
   absl::StatusOr<http::Response> Poll(const http::Request& request);
@@ -36,7 +38,8 @@ class BackupFeed {
 
   const std::shared_ptr<store::internal::CommitBuffer> buffer_ =
       std::make_shared<store::internal::CommitBuffer>(Clock::System());
-  std::string ticket_;  // constant after Serve
+  std::string ticket_;                     // constant after Serve
+  std::filesystem::path protected_until_;  // see kProtectedUntilFile; constant after Serve
   std::atomic<bool> is_stopping_ = false;
   std::atomic<double> follower_until_s_ = 0;  // monotonic; a follower that is silent for longer counts as gone
 };

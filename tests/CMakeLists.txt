@@ -14,7 +14,7 @@ endif()
 foreach(folder accounts archive auth
                beneficiary beneficiary-command beneficiary-gateway beneficiary-query beneficiary-switch
         cluster console consolidation deployments mongo_outbox parcels stack subscriptions transfers lake
-        credentials postgres random avro bench)
+        credentials postgres random avro bench backups)
   add_subdirectory(system/${folder})
 endforeach()
 add_subdirectory(fuzz)

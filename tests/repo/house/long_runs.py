@@ -148,6 +148,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests/system/lake/run.py",
         ["--long"],
     ),
+    "backups": (
+        "lost machines, a hanging bucket, 20 restore times and 20 killed followers, with SeaweedFS: 6 minutes",
+        "tests/system/backups/run.py",
+        ["--long"],
+    ),
     "health": (
         "every fault of every part, and what alerts, /readyz and the switch say of it: 15 minutes",
         "tests/system/stack/health_test.py",

@@ -22,6 +22,7 @@ class Server(Component):
     def __init__(self, directory: pathlib.Path) -> None:
         super().__init__(directory)
         (self._port,) = free_ports(1)
+        self.url = f"http://{HOST}:{self._port}"
 
     def command(self) -> list[str]:
         return [sys.executable, "-m", "tests.system.lake.s3", str(self._port)]
@@ -33,7 +34,7 @@ class Server(Component):
     def bucket(self, name: str) -> Iterator[Any]:
         """Replaces the AWS settings of this process and its children. With an endpoint and static keys, deltalake and
         boto3 look for no other credentials, so nothing asks a cloud's metadata service."""
-        url = f"http://{HOST}:{self._port}"
+        url = self.url
         environment = {key: value for key, value in os.environ.items() if not key.upper().startswith("AWS_")} | {
             "AWS_ENDPOINT_URL": url, "AWS_ALLOW_HTTP": "true", "AWS_REGION": "us-east-1", "AWS_ACCESS_KEY_ID": "test",
             "AWS_SECRET_ACCESS_KEY": "test", "AWS_EC2_METADATA_DISABLED": "true", "AWS_METADATA_ENDPOINT": url,

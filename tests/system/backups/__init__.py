@@ -1,0 +1,1 @@
+"""The tests of backups to object storage."""

@@ -32,6 +32,7 @@ using daybook::codec::TypeName;
 
 constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 constexpr std::size_t kActorBytesMax = 255;  // a longer sender has no account, and must still get its result
+const std::size_t kHeadBytesMax = http::ServerOptions().head_bytes_max;
 
 v1::Fault Malformed(std::string description) {
   v1::Fault fault;
@@ -42,15 +43,13 @@ v1::Fault Malformed(std::string description) {
 
 // Applies the rules that the HTTP server enforces before a handler gets a request.
 std::optional<v1::Fault> CheckFraming(const RequestView& request) {
-  static const http::ServerOptions kLimits;
   std::size_t header_bytes = 0;
   for (const auto& [name, value] : request.headers) {
     const auto is_control = [](char c) { return c != '\t' && absl::ascii_iscntrl(static_cast<unsigned char>(c)); };
     if (std::ranges::any_of(value, is_control)) return Malformed("A header has a control character.");
     header_bytes += name.size() + value.size();
   }
-  if (header_bytes > kLimits.head_bytes_max) return Malformed("The headers are too large.");
-  if (request.body.size() > kLimits.body_bytes_max) return Malformed("The body is too large.");
+  if (header_bytes > kHeadBytesMax) return Malformed("The headers are too large.");
   return std::nullopt;
 }
 
@@ -67,7 +66,8 @@ absl::Status Translate(const daybook::bus::BusCommand& sent, http::Method method
   }
   std::optional<v1::Fault> fault = CheckFraming(request);
   RequestReader reader(std::move(request));
-  command.set_sender(reader.sender().name);
+  const std::string& sender = reader.sender().name;  // the result repeats it, and must fit into a record
+  command.set_sender(sender.size() > kHeadBytesMax ? std::string(ShortDescription(sender)) : sender);
   if (!fault) {
     read(reader);
     fault = reader.Fault();

@@ -29,6 +29,7 @@ using v1::Error;
 
 namespace {
 
+constexpr std::size_t kBodyBytesMax = 512 << 10;  // a result holds the body, and must fit into a Kafka record of 1 MB
 constexpr std::size_t kIlpPacketBytesMax = 32'768;
 constexpr char kFspiopTypes[] = "application/vnd.interoperability.";
 constexpr char kNotAnId[] = "must have letters, digits and hyphens only, as a UUID has";
@@ -47,6 +48,10 @@ bool IsId(std::string_view text) { return HasOnly(text, "-"); }
 
 // ReadJson also accepts protobuf's names, such as transfer_state. The body is forwarded as it is, and FSPIOP has none.
 bool ReadBody(std::string_view json, google::protobuf::Message& body, std::vector<Violation>& violations) {
+  if (json.size() > kBodyBytesMax) {
+    violations.push_back({"The body", "MALFORMED", "is larger than 512 KiB"});
+    return false;
+  }
   if (!ReadJson(json, body, violations)) return false;
   for (std::size_t colon = json.find(':'); colon != std::string_view::npos; colon = json.find(':', colon + 1)) {
     const std::size_t end = json.find_last_not_of(" \t\r\n", colon - 1);

@@ -58,7 +58,7 @@ class Import {
   Import(const ImportOptions& options, const std::vector<const store::RocksEventReader*>& logs, std::size_t partitions)
       : options_(options), logs_(logs), partitions_(partitions), history_(partitions) {
     if (!logs.empty() && partitions >= logs.size() && partitions % logs.size() == 0)
-      split_.emplace(logs.size(), partitions);
+      split_.emplace(logs.size(), partitions, options_.is_pinned);
   }
 
   // Reads everything before anything is written.

@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -38,6 +39,8 @@ struct ImportOptions {
   std::function<absl::StatusOr<std::vector<std::string>>()> idle_processes = nullptr;
   // For each stream that has events in several logs, the log whose branch is imported.
   std::map<std::string, std::size_t> kept_branches = {};
+  // Whether each partition has such an aggregate, so that a split does not separate it from the commands that use it.
+  std::function<bool(std::string_view stream)> is_pinned = nullptr;
 };
 
 struct ImportReport {

@@ -25,7 +25,8 @@ class Adapter:
         self.contract = importlib.import_module("topics_pb2")
         self.kafka = importlib.import_module("confluent_kafka")
         self.settings = {"bootstrap.servers": bootstrap, "broker.address.family": "v4", "enable.metrics.push": False}
-        self.producer = self.kafka.Producer({**self.settings, "enable.idempotence": True})
+        self.producer = self.kafka.Producer({**self.settings, "enable.idempotence": True, "compression.type": "gzip",
+                                             "message.max.bytes": 4 << 20})
         self.consumers: dict[str, Any] = {}
         self.results: dict[str, list[Any]] = {}
 

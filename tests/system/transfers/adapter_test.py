@@ -131,8 +131,12 @@ class AdapterTest(unittest.TestCase):
         self.ask("Prepare", "r1", "alpha", valid, "Rejected 3001", Accept="text/html")
         self.ask("Prepare", "r1", "alpha", valid, "Rejected 3101", Date="today\nFSPIOP-Source: beta")
         self.ask("Prepare", "r1", "alpha", request_of("r1", seconds=-1), "Rejected 3100")
+        self.ask("Prepare", "r1", "alpha", valid + b" " * (512 << 10), "Rejected 3101")
+        unpublishable = valid + b" " * 1_040_000
+        self.assertEqual(self.service.request("POST", "/transfers", {"FSPIOP-Source": "alpha"}, unpublishable)[0],
+                         400)
         for sender, body in (("beta", valid), ("b" * 9000, valid), ("alpha", request_of("r2")), ("alpha", b""),
-                             ("alpha", request_of("r1", "-1")), ("alpha", b'{"\xff":"\xc3"}')):
+                             ("alpha", request_of("r1", "-1")), ("alpha", b'{"\xff":"\xc3"}'), ("b" * 1_100_000, valid)):
             self.ask("Prepare", "r1", sender, body, "Rejected 3101")
         self.ask("Prepare", "r1", "alpha", valid, "Changed RESERVED")
 

@@ -65,8 +65,10 @@ absl::Status SplitPlan::AddEvent(const store::EventView& event, std::size_t home
     DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata first, codec::DecodeEnvelope(event.envelope));
     first_time_ = std::min(first_time_.value_or(first.recorded_at), first.recorded_at);
   }
-  if (part_home_.value_or(home) != home) separates_parts_ = true;
-  part_home_ = codec::IsPart(event.envelope) ? std::optional(home) : std::nullopt;
+  if (const bool is_part = codec::IsPart(event.envelope); !is_part || !is_pinned_ || !is_pinned_(event.stream)) {
+    if (part_home_.value_or(home) != home) separates_parts_ = true;
+    part_home_ = is_part ? std::optional(home) : std::nullopt;
+  }
   const std::size_t log = ends_.size() - 1;
   if (home % logs_ != log) misplaced_ = event.stream;
   for (const std::size_t target : TargetsOf(event, home)) {

@@ -3,9 +3,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -31,8 +34,10 @@ namespace daybook::cluster::internal {
 //      Otherwise a new to-do list would deliver events that a single log has ignored.
 class SplitPlan {
  public:
-  SplitPlan(std::size_t logs, std::size_t partitions)
-      : logs_(logs), children_(partitions, {std::vector<Share>(logs)}) {}
+  using IsPinned = std::function<bool(std::string_view stream)>;  // as in ImportOptions
+
+  SplitPlan(std::size_t logs, std::size_t partitions, IsPinned is_pinned = nullptr)
+      : logs_(logs), is_pinned_(std::move(is_pinned)), children_(partitions, {std::vector<Share>(logs)}) {}
 
   // Returns the new partitions that come from this log.
   std::vector<std::size_t> ChildrenOf(std::size_t log) const;
@@ -74,6 +79,7 @@ class SplitPlan {
   Position NewPosition(std::size_t child, const LogPlace& old) const;
 
   const std::size_t logs_;
+  const IsPinned is_pinned_;
   std::vector<Child> children_;  // by new partition
   std::vector<Position> ends_;   // of the logs so far
   LogPlaces last_inputs_;        // that any step has taken

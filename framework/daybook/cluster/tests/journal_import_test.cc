@@ -315,8 +315,8 @@ TEST(JournalImportOfProcessesTest, OpenOutboxWorkIsRefusedIfAnAtomicCommandIsSep
   part.causation_id = lead.ToString();
   std::string envelope;
   codec::EncodeEnvelope(part, envelope);
-  const auto split = [&](const std::string& cursors, std::size_t lead_home) {
-    internal::SplitPlan plan(1, 2);
+  const auto split = [&](const std::string& cursors, std::size_t lead_home, bool is_pinned = false) {
+    internal::SplitPlan plan(1, 2, [&](std::string_view /*stream*/) { return is_pinned; });
     absl::Status status = plan.AddLog({{"daybook.outbox/mails", cursors}}, Position(2));
     status.Update(plan.AddEvent({"account/a", Revision(1), Position(1), 0, 1, "t.Debited", envelope, ""}, 0));
     status.Update(plan.AddEvent({"transfer/t", Revision(1), Position(2), 0, 1, "t.Begun", "", ""}, lead_home));
@@ -325,6 +325,7 @@ TEST(JournalImportOfProcessesTest, OpenOutboxWorkIsRefusedIfAnAtomicCommandIsSep
   EXPECT_THAT(split("2 1", 1).ToString(), HasSubstr("atomic commands"));
   EXPECT_EQ(split("2 1", 0), absl::OkStatus());
   EXPECT_EQ(split("2 2", 1), absl::OkStatus());
+  EXPECT_EQ(split("2 1", 1, /*is_pinned=*/true), absl::OkStatus());
 }
 
 TEST(JournalImportOfProcessesTest, TheyNeedAMultipleOfTheirPartitions) {

@@ -57,23 +57,29 @@ const AggregatePart* AggregateOf(const App& app, std::string_view stream) {
   return found == app.aggregates().end() ? nullptr : &*found;
 }
 
+// A decision chooses a pinned aggregate by its own partition, so after a split it chooses another.
+bool IsPinned(const App& app, std::string_view stream) {
+  const AggregatePart* const aggregate = AggregateOf(app, stream);
+  if (aggregate == nullptr || aggregate->placement.key_of == nullptr) return false;
+  std::string value;
+  const auto place = [&] { value = aggregate->placement.key_of(stream.substr(stream.find('/') + 1)); };
+  return runtime::internal::GuardUserCode("PlacementOf", place).ok() &&
+         value.starts_with(daybook::internal::kPinnedPrefix);
+}
+
 // Returns whether the program would still send such a part, and then fail with ACROSS_PARTITIONS.
 bool AreSeparated(const App& app, const std::string& part, std::string_view lead,
                   const std::vector<std::string>& accepted) {
   const AggregatePart* const of_part = AggregateOf(app, part);
   const AggregatePart* const of_lead = AggregateOf(app, lead);
-  if (of_part == nullptr || of_lead == nullptr || !of_part->is_used_by_others) return false;
+  if (of_part == nullptr || of_lead == nullptr || !of_part->is_used_by_others || IsPinned(app, part)) return false;
   if (std::ranges::count(accepted, of_part->category + ".PlacementOf") > 0) return false;
   const auto value_of = [](const AggregatePart& aggregate, std::string_view stream) {
     const std::string_view key = stream.substr(stream.find('/') + 1);
     return aggregate.placement.key_of == nullptr ? std::string(key) : aggregate.placement.key_of(key);
   };
   bool differ = false;
-  const auto compare = [&] {
-    const std::string value = value_of(*of_part, part);
-    // A decision chooses a pinned aggregate by its own partition, so it will choose another.
-    differ = !value.starts_with(daybook::internal::kPinnedPrefix) && value != value_of(*of_lead, lead);
-  };
+  const auto compare = [&] { differ = value_of(*of_part, part) != value_of(*of_lead, lead); };
   return runtime::internal::GuardUserCode("PlacementOf", compare).ok() && differ;  // the import reports an exception
 }
 
@@ -178,6 +184,7 @@ absl::StatusOr<cluster::ImportOptions> ImportSource::Prepare(const App& app, con
     }
   }
   options.partition_of = [&app, partitions](const StreamId& stream) { return app.PartitionOf(stream, partitions); };
+  options.is_pinned = [&app](std::string_view stream) { return IsPinned(app, stream); };
   options.tagged = app.TaggedCategories();
   options.spread = app.SpreadTaggedCategories();
   options.outcome_retention = settings.outcome_retention;

@@ -65,7 +65,10 @@ absl::StatusOr<std::vector<std::string>> CheckObjects(const Repository& reposito
   }
   for (const std::string& chain : chains) DAYBOOK_RETURN_IF_ERROR(CheckSegments(repository, catalog, chain, faults));
   DAYBOOK_RETURN_IF_ERROR(ForgetPruned(repository, catalog, faults));
-  for (const auto& [object, fault] : faults) texts.emplace_back(fault.message());
+  for (const auto& [object, fault] : faults) {
+    if (!absl::IsDataLoss(fault)) return Annotate(fault, "check the connection and the space in TMPDIR");
+    texts.emplace_back(fault.message());
+  }
   return texts;
 }
 

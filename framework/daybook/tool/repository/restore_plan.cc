@@ -34,7 +34,8 @@ absl::StatusOr<const Span*> SpanAt(const Repository& repository, const std::vect
     }
   }
   if (covering != nullptr) return covering;
-  if (earlier != nullptr && earlier->chain.empty()) return earlier;
+  const bool is_continuous = std::ranges::any_of(spans, [](const Span& span) { return !span.chain.empty(); });
+  if (earlier != nullptr && !is_continuous) return earlier;
   std::string text = absl::StrCat(repository.name(), " does not cover ", FormatTimestamp(time), ".");
   if (earlier != nullptr) absl::StrAppend(&text, " The nearest earlier time is ", FormatTimestamp(earlier->until), ".");
   if (later != nullptr) absl::StrAppend(&text, " The nearest later time is ", FormatTimestamp(later->from), ".");

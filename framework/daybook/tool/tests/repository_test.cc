@@ -161,6 +161,16 @@ TEST_F(RepositoryTest, RestoresEachMomentAndRefusesAGapWithTheNearestTimes) {
   EXPECT_THAT(Faults(), IsEmpty());
 }
 
+TEST_F(RepositoryTest, TheTimeAfterASingleBackupIsAGapOnceTheBackupIsContinuous) {
+  const std::string taken_at = BackUp(repository_).value().backup.list.taken_at;
+  service_.Run(1);
+  const Timestamp later = Clock::System().Now();
+  EXPECT_EQ(Restore({.before = later}), "1");
+  AddBase();
+  EXPECT_THAT(Restore({.before = later}), HasSubstr("nearest earlier time is " + taken_at));
+  EXPECT_EQ(Restore({.before = ParseTimestamp(taken_at).value()}), "1");
+}
+
 TEST_F(RepositoryTest, ADamagedOrMissingSegmentIsNamedWithTheLastReachableTime) {
   AddBase();
   const Timestamp reachable = AddSegment(1).until;

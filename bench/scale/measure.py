@@ -43,7 +43,7 @@ def costs_of(rest: Reading, start: Reading, end: Reading, count: int) -> list[di
     for idle, busy in zip(start.cores_since(rest), end.cores_since(start), strict=True):
         us = {name: max(cores - idle.get(name, 0), 0) * (end.at - start.at) * 1e6 / count
               for name, cores in busy.items()}
-        costs.append({"cpu_us": us.pop(TOTAL), "idle_cores": idle[TOTAL], "threads_us": us})
+        costs.append({"cpu_us": us.pop(TOTAL), "idle_cores": idle.pop(TOTAL), "threads_us": us, "idle_threads": idle})
     return costs
 
 

@@ -9,26 +9,28 @@ from collections.abc import Callable
 from stack.base import Problem
 from tests.system.random import final
 from tests.system.random.backups import FORGOTTEN_VERSION, Backups
+from tests.system.random.continuous_backup import ContinuousBackup
 from tests.system.random.deployment import tool_problem
 from tests.system.random.file_mistakes import FileMistakes
 from tests.system.random.kafka_mistakes import KafkaMistakes
 from tests.system.random.liveness import CANARIES, Liveness
 from tests.system.random.node import DAMAGE, PROGRAM, Node, second_build
-from tests.system.random.plan import KAFKA_MISTAKES, MISTAKES, RELEASES, WRONG_FILES, Round
+from tests.system.random.plan import KAFKA_MISTAKES, MISTAKES, RELEASES, REPOSITORY_RESTORES, WRONG_FILES, Round
 from tests.system.random.report import DETECTION_S, PROGRESS_S, SESSION_S, Abort
 from tests.system.random.servers import DATABASE
 from tests.system.random.workload import VICTIM
 
 # These wait until everything works again. All other actions begin during their round's faults.
-AFTER_RECOVERY = ("restore", "restore_database", "damage_replica", "sweep", *MISTAKES)
+AFTER_RECOVERY = ("restore", "restore_database", "damage_replica", "sweep", *REPOSITORY_RESTORES, *MISTAKES)
 
 
 class Operator:
-    def __init__(self, liveness: Liveness, backups: Backups) -> None:
+    def __init__(self, liveness: Liveness, backups: Backups, continuous: ContinuousBackup) -> None:
         self.liveness, self.client, self.workload = liveness, liveness.client, backups.branches.workload
         self.deployment, self.report = liveness.deployment, liveness.report
         self.healed = threading.Event()
         self.back_up, self.restore, self.restore_database = backups.back_up, backups.restore, backups.restore_database
+        self.lose_machine, self.restore_to_time = continuous.lose_machine, continuous.restore_to_time
         self._files, self._kafka = FileMistakes(backups), KafkaMistakes(backups)
 
     def perform(self, action: str, target: int) -> None:

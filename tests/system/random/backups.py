@@ -63,9 +63,10 @@ class Backups:
             with node.stopped():
                 self._restore_files(node)
             return
-        self.branches.rewind(self._begun_at, lambda: self._restore_files(node))
+        self.branches.rewind(lambda: self._restore_files(node))
         self.renew()
 
-    def _restore_files(self, node: Node) -> None:
+    def _restore_files(self, node: Node) -> float:
         node.wipe()
         self.report.require(6, "tool_fails", lambda: tool_problem("restore", self.folder, node.data_dir), 0)
+        return self._begun_at

@@ -3,6 +3,7 @@
 import contextlib
 import functools
 import shutil
+import signal
 import time
 from collections.abc import Callable, Iterator
 
@@ -24,15 +25,16 @@ class Branches:
         self._is_recoverable = not self.deployment.plan.tags & {"partitions", "saga", "outbox", "listener"}
         self.topics_advice = "--recover_from_topics" if self._is_recoverable else "--kafka_brokers"
 
-    def rewind(self, since: float, replace: Callable[[], object]) -> None:
-        """`replace` installs files with every write from before `since`."""
+    def rewind(self, replace: Callable[[], float], how: signal.Signals = signal.SIGTERM) -> None:
+        """`replace` installs older files, and returns the time before which they have every write."""
         has = self.deployment.plan.has
         with self.workload.paused():
             final.check_so_far(self.liveness)
             versions = {wallet: self._version(wallet) for wallet in (CANARIES[0], *ERASABLE)}
             self.await_publisher()
-            with self.node.stopped():
-                replace()
+            with self.node.stopped(how):
+                since = replace()
+                self.client.history.lose_calls_after(since)
                 is_whole = has("topics") and self._recover_or_republish()
                 if has("postgres") and not is_whole:
                     self.deployment.servers.replace_database()
@@ -88,7 +90,10 @@ class Branches:
             write.result = "optional"
         history.reads.clear()
         self.report.note(f"the log has lost {len(lost)} writes")
-        for wallet in sorted({write.wallet for write in lost if write.verb == "forget"} & set(log)):
+        undone = {write.wallet for write in history.writes  # also on an earlier branch, to which a restore may return
+                  if write.verb == "forget" and write.result == "optional"
+                  and write.entry not in log.get(write.wallet, ())}
+        for wallet in sorted(undone & set(log)):
             for route in (*client.models, "history", "search", "statement"):
                 client.read(self.node, route, wallet)  # the client reports an erased value
             client.execute("forget", wallet, self.node)

@@ -4,7 +4,7 @@ import dataclasses
 import unittest
 from unittest import mock
 
-from tests.system.random import plan, plan_file, report, safety
+from tests.system.random import plan, plan_file, report, restores, safety
 from tests.system.random.history import Call, History, Read, Write
 from tests.system.random.shrink import shrink
 
@@ -71,10 +71,52 @@ class SafetyTest(unittest.TestCase):
             self.history.calls = [Call(name, "1", name, 200, 1) for name in calls.split()]
             self.assertEqual(any(safety.unfinished(self.history, {"a.ann": entries.split()}, has_saga=True)), is_open)
 
+    def test_a_saga_need_not_compensate_for_a_call_that_a_restore_has_lost(self):
+        self.history.writes = [Write("1", "ann", "open", "a.ann", {}, 0, 1, "acknowledged")]
+        self.history.calls = [Call("reserve", "1", "a", 200, 1), Call("charge", "1", "b", 200, 3)]
+        self.history.lose_calls_after(2)
+        log = {"a.ann": ["1", "1/failed"]}
+        self.assertTrue(any(safety.unfinished(self.history, log, has_saga=True)))
+        self.history.calls.append(Call("release", "1", "c", 200, 4))
+        self.assertFalse(any(safety.unfinished(self.history, log, has_saga=True)))
+
     def test_a_marker_counts_only_after_its_erasure(self):
         self.history.hidden_since["mk0123456789ab"] = 5
         self.assertFalse(self.history.erased_in(b'"mk0123456789ab"', 4))
         self.assertTrue(self.history.erased_in(b'"mk0123456789ab"', 6))
+
+
+class RestoresTest(unittest.TestCase):
+    def setUp(self):
+        self.post = Write("1", "ann", "post", "a.ann", {"also": "a.bob"}, 1, 2, "acknowledged", outcome={"version": 1})
+        self.forget = Write("2", "ann", "forget", "a.ann", {}, 3, 4, "acknowledged", outcome={"version": 3})
+        self.history = History(writes=[self.post, self.forget])
+        self.log = {"a.ann": ["1"], "a.bob": ["1/part"]}
+
+    def symptoms(self, restored_until, backed_up_until=0):
+        findings = restores.check_log(self.history, self.log, restored_until, backed_up_until)
+        return [symptom for _, symptom, _ in findings]
+
+    def test_only_a_write_in_flight_may_be_on_either_side_of_the_restored_time(self):
+        self.assertEqual([self.symptoms(moment) for moment in (0.5, 1.5, 3.5, 4.5)],
+                         [["restored_too_much"], [], [], ["restored_too_little"]])
+
+    def test_a_write_that_was_reported_as_backed_up_is_restored(self):
+        self.assertEqual(self.symptoms(2.5, backed_up_until=3.5), [])
+        self.assertEqual(self.symptoms(2.5, backed_up_until=4.5), ["backed_up_write_lost"])
+
+    def test_a_write_is_restored_whole(self):
+        del self.log["a.bob"]
+        self.assertEqual(self.symptoms(2.5), ["partial_write"])
+
+    def test_a_time_is_protected_between_a_base_and_a_write_that_is_backed_up(self):
+        protected = [restores.was_protected(self.history, [restores.Protection(0.5, until)], moment)
+                     for until, moment in ((5, 0.2), (5, 2.5), (5, 3.5), (3.5, 2.5))]
+        self.assertEqual(protected, [False, True, False, False])
+
+    def test_only_an_erasure_that_was_not_backed_up_may_be_undone(self):
+        self.assertEqual(restores.unprotected_erasures(self.history, self.log, 3.5), {"a.ann"})
+        self.assertEqual(restores.unprotected_erasures(self.history, self.log, 4.5), set())
 
 
 class PlanTest(unittest.TestCase):

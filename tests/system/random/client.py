@@ -9,7 +9,7 @@ from typing import Any
 
 from stack import web
 from tests.system.random.deployment import COMMANDS, Deployment
-from tests.system.random.history import CLIENTS, Read, Write, owner_of
+from tests.system.random.history import CLIENTS, Read, Write, outcome_in, owner_of
 from tests.system.random.node import Node
 from tests.system.random.report import SESSION_S
 
@@ -65,6 +65,7 @@ class Client:
         response = self.request(node, write.caller, f"{one['method']} {one['path']}", one["body"], one["headers"])
         if response.status == 202:
             write.versions.add(int(json.loads(response.body)["version"]))
+            write.outcome = write.outcome or outcome_in(json.loads(response.body))
         self._record(write, response.status, f"{node}: {response}", response.headers["Consistency-Token"])
         return response
 
@@ -80,6 +81,8 @@ class Client:
                                 {"requests": [self._request_of(write) for write in writes]})
         results = json.loads(response.body)["responses"] if response.status == 200 else [{}] * len(writes)
         for write, result in zip(writes, results, strict=True):
+            if result.get("status") == 202:
+                write.outcome = write.outcome or outcome_in(result["body"])
             self._record(write, result.get("status", response.status), f"{node}, in a batch: {result or response}",
                          response.headers["Consistency-Token"])
 

@@ -9,27 +9,31 @@ import uuid
 from collections.abc import Iterator
 
 from stack.base import HOST
+from tests.system.random.follower import Follower
 from tests.system.random.history import History
-from tests.system.random.node import PROGRAM, Node
+from tests.system.random.node import TOOL, Node
 from tests.system.random.partner import Partner
 from tests.system.random.plan import Plan
 from tests.system.random.report import RECOVERY_S, SESSION_S, Report
 from tests.system.random.servers import DATABASE, ISSUER, Servers
 
-TOOL = PROGRAM.with_name("daybook")
 COMMANDS, EVENTS = "bank.wallet.commands.v1", "bank.wallet.events.v1"
 TIGHT_LIMITS = {"state_cache_mib": 1, "read_model_cache_mib": 1, "stream_directory_mib": 1, "spill_file_mib": 0,
                 "process_inline_share": 0.5, "in_flight_max": 2, "drain_timeout": "100ms", "writes_timeout": "1s"}
 
 
-def tool_problem(*arguments: object) -> str:
-    """Runs the daybook command, and returns its output if it fails."""
+def run_tool(*arguments: object) -> tuple[str, str]:
+    """Runs the daybook command. Returns its standard output, and a description if it fails."""
     try:
         done = subprocess.run([TOOL, *map(str, arguments)], capture_output=True, text=True, timeout=RECOVERY_S,
                               check=False)
     except subprocess.TimeoutExpired:
-        return f"daybook {arguments[0]} does not finish"
-    return f"daybook {arguments[0]} fails: {done.stderr}{done.stdout}" if done.returncode else ""
+        return "", f"daybook {arguments[0]} does not finish"
+    return done.stdout, f"daybook {arguments[0]} fails: {done.stderr}{done.stdout}" if done.returncode else ""
+
+
+def tool_problem(*arguments: object) -> str:
+    return run_tool(*arguments)[1]
 
 
 def new_journal() -> str:
@@ -44,6 +48,7 @@ class Deployment(contextlib.ExitStack):
         self.partitions = 4 if plan.has("partitions") else 1
         self.journal = new_journal()
         self.fold = 1
+        self.erasure_register = folder / "erasures"
         self.partner = Partner(self.history, report)
         self.callback(self.partner.close)
         self._ports = servers.free_ports(45)
@@ -52,6 +57,8 @@ class Deployment(contextlib.ExitStack):
         self.spares = [self._new_node(f"instance-{count}")] if plan.has("replicated") else []
         sources = ["command_side", "topics"][:1 + plan.has("topics")] if plan.has("query_service") else []
         self.queries = [self._new_node(f"query-{source}") for source in sources]
+        self.follower = Follower(self.instances[0], folder / "repository", report)  # only continuous_backup starts it
+        self.callback(self.follower.close)
         report.describe_system = self._describe
 
     @property
@@ -129,7 +136,7 @@ class Deployment(contextlib.ExitStack):
         flags: dict[str, object] = {"partner_url": f"http://{HOST}:{self.partner.server_port}",
                                     "partner_timeout": f"{SESSION_S}s",
                                     "erasure_sweep": "3s" if self.plan.has("frequent_sweeps") else "24h",
-                                    "erasure_register": self.folder / "erasures"}
+                                    "erasure_register": self.erasure_register}
         if self.plan.has("tokens"):
             (self.folder / "token").write_text(self.servers.tokens["staff"], "ascii")
             flags |= {"oidc_issuer": ISSUER, "oidc_audience": "bank", "oidc_keys_file": self.servers.keys_file}
@@ -146,6 +153,8 @@ class Deployment(contextlib.ExitStack):
         flags: dict[str, object] = {"cluster_partitions" if has("replicated") else "partitions": self.partitions}
         if self.queries:
             flags["writes_address"] = node.address("writes")
+        if has("continuous_backup"):
+            flags["continuous_backup"] = "true"
         if has("kafka"):
             flags["kafka_brokers"] = self.servers.kafka.bootstrap
         if has("topics"):

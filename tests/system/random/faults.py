@@ -11,11 +11,13 @@ from tests.system.random.machine import Disk
 from tests.system.random.node import Node
 from tests.system.random.report import SESSION_S
 from tests.system.random.servers import DATABASE
+from tests.system.random.supervised import Supervised
 from tests.system.random.workload import VICTIM
 
 # These faults are a write, so they come first in their round.
 BAD_NOTES = {"projection_throws": "projection", "outbox_throws": "outbox", "unstorable_row": "NUL \0"}
 DISKS = {"full_disk": Disk.FULL, "hanging_disk": Disk.HANGING, "failing_sync": Disk.FAILING_SYNC}
+FOLLOWER = "_follower"
 
 
 class Faults(contextlib.ExitStack):
@@ -31,11 +33,13 @@ class Faults(contextlib.ExitStack):
 
     def inject(self, name: str, target: int) -> None:
         node, kind = self._deployment.node(target), name.partition("_")[0]
-        is_local = name not in BAD_NOTES and kind not in self.lacking
+        is_local = name not in BAD_NOTES and kind not in self.lacking and not name.endswith(FOLLOWER)
         self._client.report.note(f"FAULT {name}" + (f" at {node}" if is_local else ""))
         self._client.report.tags.add(name)
         if name in BAD_NOTES:
             self._store_bad_event(BAD_NOTES[name])
+        elif name.endswith(FOLLOWER):  # no work may depend on it
+            self._interrupt(self._deployment.follower, name.removesuffix(FOLLOWER))
         elif kind == "cut":
             for link in ("peers", "kafka", "postgres"):
                 if self._deployment.plan.has(link) and name in (f"cut_{link}", "cut_everything"):
@@ -67,17 +71,22 @@ class Faults(contextlib.ExitStack):
     def _break_process(self, node: Node, name: str) -> None:
         if name == "kill":
             self.killed.add(node)
-            self.enter_context(node.stopped(signal.SIGKILL))
-        elif name == "freeze":
-            self._until_healed(node.send_signal, signal.SIGSTOP, signal.SIGCONT)
+        if name in ("kill", "freeze", "crash_loop"):
+            self._interrupt(node, name)
         elif name == "freeze_in_transaction":
             self._freeze_in_transaction(node)
-        elif name == "crash_loop":
-            self._keep_killing(node)
         else:
             if name == "failing_sync":  # repairing a disk takes a reboot
                 self.callback(node.send_signal, signal.SIGKILL)
             self._until_healed(node.machine.set_disk, DISKS[name], Disk.SOUND)
+
+    def _interrupt(self, process: Supervised, name: str) -> None:
+        if name == "kill":
+            self.enter_context(process.stopped(signal.SIGKILL))
+        elif name == "freeze":
+            self._until_healed(process.send_signal, signal.SIGSTOP, signal.SIGCONT)
+        else:
+            self._keep_killing(process)
 
     def _freeze_in_transaction(self, node: Node) -> None:
         """A lock holds the writers inside their transactions. The frozen one then blocks a row that all need."""
@@ -89,13 +98,13 @@ class Faults(contextlib.ExitStack):
                 self._client.report.wait(lambda: int(postgres.sql(waiting)) < min(writers, 3), 1)
             self._until_healed(node.send_signal, signal.SIGSTOP, signal.SIGCONT)
 
-    def _keep_killing(self, node: Node) -> None:
+    def _keep_killing(self, process: Supervised) -> None:
         healed = threading.Event()
 
         def loop() -> None:
             pause = 0.0
             while not healed.wait(pause):
-                with node.stopped(signal.SIGKILL):
+                with process.stopped(signal.SIGKILL):
                     pause = min(2 * pause + 0.5, 1.5 * SESSION_S)
 
         (thread := threading.Thread(target=loop, daemon=True)).start()

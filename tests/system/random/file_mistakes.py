@@ -72,12 +72,13 @@ class FileMistakes:
             self._run_on_wrong_files(node, place, files)
 
     def _roll_back(self, node: Node, place: str) -> None:
-        def accept_loss() -> None:
+        def accept_loss() -> float:
             self._install(node, place, snapshot)
             if place == "log":
                 self.branches.expect_conflict(PROMOTE)
             if place == "log" or (place == "volume" and not self.has("topics")):  # only topics reveal an old volume
                 self.branches.promote()
+            return since
 
         since = time.monotonic()
         with node.stopped():
@@ -89,7 +90,7 @@ class FileMistakes:
             return
         # Topics may bring every write back, which makes the newest backup redundant.
         with contextlib.nullcontext() if self.has("topics") else self.backups.guarding_newest():
-            self.branches.rewind(since, accept_loss)
+            self.branches.rewind(accept_loss)
             self.backups.renew()
 
     def _run_on_wrong_files(self, node: Node, place: str, files: pathlib.Path | None) -> None:

@@ -14,10 +14,10 @@ from typing import Any
 from stack.base import Problem
 from tests.system.random import safety
 from tests.system.random.client import ROUTES, Client
-from tests.system.random.deployment import EVENTS, TOOL, tool_problem
+from tests.system.random.deployment import EVENTS, tool_problem
 from tests.system.random.history import CLIENTS, Log, log_of
 from tests.system.random.liveness import Liveness
-from tests.system.random.node import Node
+from tests.system.random.node import TOOL, Node
 from tests.system.random.report import RECOVERY_S
 from tests.system.random.servers import DATABASE
 from tests.system.random.workload import Workload

@@ -9,6 +9,7 @@ CLIENTS = {"staff": "*", "ann": "north", "bob": "north", "cy": "south"}  # by ca
 OWNERS = ("ann", "bob", "cy")
 MARKER = re.compile(rb"mk[0-9a-f]{12}")  # each wallet's personal value
 FOREIGN = "foreign"  # the entry of every write to another installation
+OUTCOME = ("id", "status", "resource", "version", "error")  # the members of a response that a retry must repeat
 
 Log = dict[str, list[str]]  # each wallet's entries
 
@@ -16,6 +17,10 @@ Log = dict[str, list[str]]  # each wallet's entries
 def owner_of(wallet: str) -> str:
     """A wallet's key is GROUP.OWNER, or GROUP.OWNER.NUMBER. The group decides its partition."""
     return wallet.split(".")[1]
+
+
+def outcome_in(body: Any) -> dict[str, Any]:
+    return {name: body[name] for name in OUTCOME}
 
 
 def log_of(events: list[Any]) -> Log:
@@ -39,6 +44,7 @@ class Write:
     response: str = ""
     token: str = ""
     versions: set[int] = dataclasses.field(default_factory=set)  # in the responses to it and to its retries
+    outcome: dict[str, Any] = dataclasses.field(default_factory=dict)  # in the first successful response
     etag: str = ""  # for If-Match
     after_version: int = 0  # the version that this ETag came with
 
@@ -89,6 +95,7 @@ class History:
     writes: list[Write] = dataclasses.field(default_factory=list)
     reads: list[Read] = dataclasses.field(default_factory=list)
     calls: list[Call] = dataclasses.field(default_factory=list)
+    lost_calls: set[Call] = dataclasses.field(default_factory=set)  # the restored log may not know of them
     markers: dict[str, str] = dataclasses.field(default_factory=dict)  # by wallet
     hidden_since: dict[str, float] = dataclasses.field(default_factory=dict)  # by marker: every process had its erasure
 
@@ -101,6 +108,9 @@ class History:
 
     def erasures(self) -> list[Write]:
         return [write for write in self.writes if write.verb == "forget" and write.result == "acknowledged"]
+
+    def lose_calls_after(self, moment: float) -> None:
+        self.lost_calls.update(call for call in list(self.calls) if call.start > moment)
 
     def erased_in(self, text: bytes, at: float) -> list[str]:
         """The wallets whose markers the text has, although they were hidden before that time."""

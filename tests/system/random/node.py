@@ -6,7 +6,6 @@ import json
 import os
 import pathlib
 import shutil
-import signal
 import struct
 import subprocess
 import threading
@@ -16,12 +15,13 @@ from typing import Any
 
 from stack import process, web
 from stack.base import HOST
-from tests.data_fault import WANTED_ENDS
 from tests.system.random.machine import Machine
-from tests.system.random.report import PROGRESS_S, RECOVERY_S, Report
+from tests.system.random.report import RECOVERY_S, Report
+from tests.system.random.supervised import Supervised
 
 PROGRAM = pathlib.Path(os.environ["RANDOM_PROGRAM"])  # the other programs are beside it
 PROBE = "/readyz?exclude=follows"  # as in the Helm chart
+TOOL = PROGRAM.with_name("daybook")
 DAMAGE = b"a damaged sector"
 
 
@@ -37,27 +37,15 @@ def second_build() -> pathlib.Path:
     return copy.replace(PROGRAM.with_suffix(".second"))
 
 
-class Node:
+class Node(Supervised):
     def __init__(self, data_dir: pathlib.Path, ports: list[int], report: Report) -> None:
-        self.name = data_dir.name
+        super().__init__(data_dir.with_suffix(".log"), report)
         self.program = PROGRAM
         self.data_dir = data_dir
-        self.log = data_dir.with_suffix(".log")
         self.ports = {edge: ports.pop() for edge in ("http", "grpc", "admin", "writes", "cluster")}
         self.flags: dict[str, object] = {f"{edge}_address": self.address(edge) for edge in ("http", "grpc", "admin")}
         self.machine = Machine(data_dir.with_suffix(".machine"))
         self.environment: dict[str, str] = {}
-        self.ready_since: float | None = None  # by the probe
-        self.failed_starts = 0  # since it last passed the probe
-        self._report = report
-        self._lock = threading.Lock()  # guards the next two
-        self._process: subprocess.Popen[bytes] | None = None
-        self._holds = 0  # the supervisor starts the process only while this is 0
-        self._closed = threading.Event()
-        self._supervisor = threading.Thread(target=self._supervise, daemon=True)
-
-    def __repr__(self) -> str:
-        return self.name
 
     def address(self, edge: str) -> str:
         return f"{HOST}:{self.ports[edge]}"
@@ -97,33 +85,6 @@ class Node:
         if (folds := self.data_dir / "folds").exists():
             folds.write_text(folds.read_text("utf-8").partition("sampled ")[0] + "sampled \n", "utf-8")
 
-    def start(self) -> None:
-        self._supervisor.start()
-
-    def send_signal(self, number: int) -> None:
-        if running := self._process:
-            running.send_signal(number)
-
-    @contextlib.contextmanager
-    def stopped(self, how: signal.Signals = signal.SIGTERM) -> Iterator[None]:
-        """Keeps the process down meanwhile. A fault and an operator may do this at the same time."""
-        with self._lock:
-            self._holds += 1
-            running = self._process
-        try:
-            if running and running.poll() is None:
-                self._report.note(f"{self} gets {how.name}")
-                running.send_signal(how)
-                with contextlib.suppress(subprocess.TimeoutExpired):
-                    running.wait(PROGRESS_S)
-                running.kill()
-                running.wait()
-            yield
-        finally:
-            with self._lock:
-                self._holds -= 1
-                self.ready_since = None
-
     @contextlib.contextmanager
     def running_meanwhile(self) -> Iterator[None]:
         """Runs a stopped node without its supervisor, and outside the load balancer."""
@@ -147,11 +108,11 @@ class Node:
 
     def close(self) -> None:
         if not self._closed.is_set():
-            self._closed.set()
-            with self.stopped(signal.SIGKILL):
-                if self._supervisor.is_alive():
-                    self._supervisor.join()
+            super().close()
             self.machine.close()
+
+    def _launch(self) -> subprocess.Popen[bytes]:
+        return self._spawn(self.flags, self.log)
 
     def _spawn(self, flags: dict[str, object], log: pathlib.Path) -> subprocess.Popen[bytes]:
         settings = [f"--{name}={value}" for name, value in flags.items() if value is not None]
@@ -160,27 +121,6 @@ class Node:
         with log.open("ab") as output:
             return subprocess.Popen([self.program, f"--data_dir={self.data_dir}", *settings], stdout=output,
                                     stderr=output, cwd=PROGRAM.parent, env=os.environ | machine | self.environment)
-
-    def _supervise(self) -> None:
-        start_at = 0.0
-        while not self._closed.wait(0.5 if self.ready_since else 0.2):
-            with self._lock:
-                if self._process and (code := self._process.poll()) is not None:
-                    self._process = None
-                    self._note_exit(code)
-                    start_at = time.monotonic() + min(self.failed_starts, 3)
-                if not self._process and not self._holds and time.monotonic() >= start_at:
-                    self._report.note(f"{self} starts")
-                    self._process = self._spawn(self.flags, self.log)
-            self._probe()
-
-    def _note_exit(self, code: int) -> None:
-        if code in WANTED_ENDS:
-            return
-        self.failed_starts += 1
-        self._report.note(f"{self} exits with {code}: {process.tail(self.log, 1)[:500]}")
-        if code < 0:
-            self._report.violate(6, "crash", f"{self} died with {signal.Signals(-code)!r}: {process.tail(self.log, 3)}")
 
     def _probe(self) -> None:
         response = self.admin(PROBE)

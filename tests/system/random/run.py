@@ -15,11 +15,12 @@ from tests.system.random.actions import AFTER_RECOVERY, Operator
 from tests.system.random.backups import Backups
 from tests.system.random.branches import Branches
 from tests.system.random.client import Client
+from tests.system.random.continuous_backup import ContinuousBackup
 from tests.system.random.deployment import Deployment
 from tests.system.random.faults import BAD_NOTES, Faults
 from tests.system.random.history import log_of
 from tests.system.random.liveness import CANARIES, Liveness
-from tests.system.random.plan import FAULTS, RELEASES, Plan, Round
+from tests.system.random.plan import FAULTS, RELEASES, REPOSITORY_RESTORES, Plan, Round
 from tests.system.random.report import SESSION_S, Abort, Report, Violation, clock_time
 from tests.system.random.servers import Servers
 from tests.system.random.workload import ERASABLE, LASTING, Workload
@@ -60,7 +61,8 @@ class Run:
         self.workload = Workload(self.client)
         self.liveness = Liveness(self.client)
         self.backups = Backups(Branches(self.liveness, self.workload))
-        self.operator = Operator(self.liveness, self.backups)
+        self.continuous = ContinuousBackup(self.backups)
+        self.operator = Operator(self.liveness, self.backups, self.continuous)
         self.rounds_begun = 0
         self.is_complete = False
 
@@ -71,6 +73,7 @@ class Run:
         for step in self.plan.rounds:
             if self.rounds_begun:  # the next round may leave no log to compare with
                 with self.workload.paused():
+                    self._await_backup()
                     final.check_so_far(self.liveness)
             self.rounds_begun += 1
             if self.plan.has("stored_timers") and step is (releases or self.plan.rounds)[0]:
@@ -85,6 +88,9 @@ class Run:
             final.check_convergence(self.workload, events)
         finally:
             final.check_history(self.client, log_of(events))
+        if self.plan.has("continuous_backup"):
+            self._await_backup()
+            self.continuous.check_repository()
         if self.client.history.erasures():
             final.check_sweep(self.client)
         if not self.plan.has("replicated"):
@@ -100,12 +106,18 @@ class Run:
         self.liveness.partition_of = {event["subject"].removeprefix("wallet/"): int(event["source"].rpartition("/")[2])
                                       for event in self.client.events(self.deployment.instances[0])}
         assert len(set(self.liveness.partition_of.values())) == self.deployment.partitions, self.liveness.partition_of
+        if self.plan.has("continuous_backup"):
+            self.continuous.start()
         self.workload.start()
         if "restore_database" in self.plan.names():
             self.backups.dump_database()
         if "restore" in self.plan.names():
             self.workload.await_burst(2)
             self.backups.back_up(0)
+
+    def _await_backup(self) -> None:
+        if self.plan.has("continuous_backup"):
+            self.continuous.resume_after(self.plan.rounds[self.rounds_begun - 1].action if self.rounds_begun else "")
 
     def _store_timers(self) -> None:
         self.workload.stop()
@@ -143,6 +155,9 @@ class Run:
         self.liveness.settle()
         if step.action in AFTER_RECOVERY:
             self.operator.perform(step.action, step.target)
+            if step.action in REPOSITORY_RESTORES:  # the restored time may lie between a bad event and its repair
+                for earlier in self.plan.rounds[:self.rounds_begun]:
+                    self.operator.release_parked(earlier)
             self.liveness.settle()
 
     def _endure(self, step: Round, faults: Faults) -> None:

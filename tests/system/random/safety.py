@@ -134,6 +134,8 @@ def check_calls(history: History, log: Log) -> Findings:
 def unfinished(history: History, log: Log, has_saga: bool, stuck: Container[str] = ()) -> Findings:
     """The work that stored events ask for, and that has not taken effect yet. `stuck` has the reported wallets."""
     executed = {(call.name, call.entry) for call in history.calls if call.status == 200}
+    remembered = {(call.name, call.entry) for call in history.calls
+                  if call.status == 200 and call not in history.lost_calls}
     for write in history.writes:
         entries = log.get(write.wallet, [])
         if write.entry not in entries:
@@ -149,6 +151,9 @@ def unfinished(history: History, log: Log, has_saga: bool, stuck: Container[str]
             steps = [name for name in ("reserve", "charge", "refund", "release") if (name, write.entry) in executed]
             steps += [end for end in ("done", "failed") if f"{write.entry}/{end}" in entries]
             ends = SAGA_ENDS + ERASED_SAGA_ENDS if is_erased(entries) else SAGA_ENDS
+            # A restored saga may take another way, and cannot compensate for a step that the restore has lost.
+            needed = {step for step in steps if (step, write.entry) not in executed - remembered}
+            has_ended = any(needed <= set(end.split()) <= set(steps) for end in ends)
             # After an erasure, a refusal does not tell whether an earlier attempt took effect, so a person decides.
-            if " ".join(steps) not in ends and not (is_erased(entries) and write.wallet in stuck):
+            if not has_ended and not (is_erased(entries) and write.wallet in stuck):
                 yield 3, "saga_unfinished", f"the saga of {write} has the steps {steps}"

@@ -8,11 +8,12 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/parse_retention.h"
@@ -171,6 +172,14 @@ absl::Status BackUpContinuously(const Arguments& call, std::ostream& out) {
       options, [] { return is_asked_to_stop.load(); }, out);
 }
 
+// Recognises "s3://acme" and "vault:orders", but not the folder "backup-12:30". Repository::Open names the right form.
+bool LooksLikeBucket(const std::string& name) {
+  const std::size_t colon = name.find(':');
+  std::error_code unknown;
+  return colon < name.find('/') && !absl::ascii_isdigit(static_cast<unsigned char>(name[colon + 1])) &&
+         !std::filesystem::exists(name, unknown);
+}
+
 absl::Status RunBackup(const std::vector<std::string>& arguments, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(
       const Arguments call,
@@ -183,9 +192,8 @@ absl::Status RunBackup(const std::vector<std::string>& arguments, std::ostream& 
   }
   if (call.Has("follow")) return BackUpContinuously(call, out);
   DAYBOOK_RETURN_IF_ERROR(RefuseOptions(call, {"base_every", "upload_every", "retry_refusals"}, "needs --follow"));
-  // A URL is no folder. Repository::Open says how to name a bucket.
   const std::string& to = call.words()[1];
-  const bool is_repository = call.Has("init") || Repository::IsNamedBy(to) || absl::StrContains(to, "://");
+  const bool is_repository = call.Has("init") || Repository::IsNamedBy(to) || LooksLikeBucket(to);
   return is_repository ? BackUpToRepository(call, out) : BackUpToFolder(call, out);
 }
 

@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
@@ -48,9 +49,11 @@ For a repository:
 absl::StatusOr<std::optional<Timestamp>> TimeToRestore(const Arguments& call) {
   const std::optional<std::string> before = call.Value("before");
   if (!before) return std::optional<Timestamp>();
-  const absl::StatusOr<Timestamp> time = ParseTimestamp(*before);
+  const absl::StatusOr<Timestamp> time =
+      ParseTimestamp(absl::StrReplaceAll(*before, {{" UTC", "Z"}, {" +", "+"}, {" -", "-"}, {" ", "T"}}));
   if (time.ok()) return std::optional(*time);
-  return absl::InvalidArgumentError(absl::StrCat("--before=", *before, ": give a time, such as 2026-03-01T12:30:00Z"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("--before=", *before, ": give a time, such as 2026-03-01T12:30:00Z, with seconds and a time zone"));
 }
 
 absl::StatusOr<Restored> RestoreFromFolder(const Arguments& call) {

@@ -65,7 +65,7 @@ class AccountsTest(BackupCase):
         self.lose_machine()
         self.register.unlink()
 
-        restore = ("restore", self.repository, self.data, f"--before={before.isoformat()}")
+        restore = ("restore", self.repository, self.data, f"--before={before}")
         self.assertIn(f"--erasure_register={self.register}", self.refusal(*restore))
         unfinished = run_program(self.given.accounts, f"--data_dir={self.data}", "--open_access", code=1)
         self.assertIn("daybook restore", unfinished.stderr)
@@ -128,6 +128,7 @@ class AccountsTest(BackupCase):
     def test_a_wrong_password_and_a_missing_rclone_are_explained(self):
         backup = ("backup", self.admin, self.repository)
         self.assertIn("--init", self.refusal(*backup))
+        self.assertIn("rclone:REMOTE:PATH", self.refusal("backup", self.admin, "vault:orders"))
         self.daybook(*backup, "--init")
         self.use_password("wrong")
         for command in (backup, ("verify", self.repository), ("restore", self.repository, self.folder / "restored")):

@@ -109,6 +109,7 @@ class TransfersTest(BackupCase):
             if self.given.long:
                 self.until(lambda: b"unprotected" in self.service.request("GET", "/readyz?verbose", edge="admin")[2],
                            "the outage is not reported")
+                self.assertIn("has run for", self.follower.said())
         finally:
             os.kill(self.server.pid, signal.SIGCONT)
         self.await_protection()

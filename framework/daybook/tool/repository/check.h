@@ -9,8 +9,8 @@
 
 namespace daybook::tool {
 
-// Downloads every object that some restore needs, and returns what is missing or damaged. A failed download is an error.
-// Thread safety: a free function.
+// Downloads every object that some restore needs, and returns what is missing or damaged.
+// A failed download is an error. Thread safety: a free function.
 absl::StatusOr<std::vector<std::string>> CheckObjects(const Repository& repository, const Catalog& catalog);
 
 }  // namespace daybook::tool

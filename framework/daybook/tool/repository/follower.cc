@@ -27,6 +27,7 @@ constexpr absl::Duration kFeedPoll = absl::Milliseconds(250);
 constexpr absl::Duration kErrorRetry = absl::Seconds(1);
 constexpr absl::Duration kRefusalRetry = absl::Seconds(10);
 constexpr absl::Duration kFirstBaseRetry = absl::Seconds(3);
+constexpr absl::Duration kLastUploadMax = absl::Seconds(20);  // after the request to stop
 constexpr absl::Duration kLongRetry = absl::Minutes(1);
 constexpr absl::Duration kRegisterDelay = absl::Seconds(2);  // the service registers an erasure within a second
 constexpr std::uint64_t kSegmentBytes = std::uint64_t{16} << 20;
@@ -98,13 +99,14 @@ class Follower {
  public:
   enum class Urgency : std::uint8_t { kWhenDue, kNow };
 
-  Follower(FollowOptions options, std::ostream& out) : options_(std::move(options)), out_(out) {
+  Follower(FollowOptions options, std::stop_token give_up, std::ostream& out)
+      : options_(std::move(options)), give_up_(std::move(give_up)), out_(out) {
     options_.upload.starts_chain = true;
   }
 
   absl::Status Step(Urgency when) {
     if (!repository_) {
-      DAYBOOK_ASSIGN_OR_RETURN(repository_, Repository::Open(options_.repository, options_.if_empty));
+      DAYBOOK_ASSIGN_OR_RETURN(repository_, Repository::Open(options_.repository, options_.if_empty, give_up_));
     }
     DAYBOOK_RETURN_IF_ERROR(CollectBase());
     DAYBOOK_ASSIGN_OR_RETURN(const CommitFeed::State state, Poll());
@@ -216,6 +218,7 @@ class Follower {
   }
 
   FollowOptions options_;
+  const std::stop_token give_up_;
   std::ostream& out_;
   std::optional<Repository> repository_;
   std::optional<CommitFeed> feed_;
@@ -232,7 +235,14 @@ class Follower {
 }  // namespace
 
 absl::Status Follow(const FollowOptions& options, const std::function<bool()>& should_stop, std::ostream& out) {
-  Follower follower(options, out);
+  std::stop_source give_up;
+  const std::jthread timer = daybook::internal::StartThread("stop-timer", [&](const std::stop_token& done) {
+    while (!should_stop()) {
+      if (daybook::internal::WaitForStop(done, kFeedPoll)) return;
+    }
+    if (!daybook::internal::WaitForStop(done, kLastUploadMax)) give_up.request_stop();
+  });
+  Follower follower(options, give_up.get_token(), out);
   while (!should_stop()) {
     const absl::Status status = follower.Step(Follower::Urgency::kWhenDue);
     if (IsBackupRefusal(status) && !options.retries_refusals) return status;

@@ -26,7 +26,7 @@ struct FollowOptions {
 // every error except a BackupRefusal, and reports errors and base backups to `out`.
 // kUnavailable: it has stopped, and knows of commits that cannot be restored.
 //
-// Thread safety: a free function.
+// Thread safety: a free function. It calls `should_stop` from two threads.
 // Invariants:
 //   1. Nothing of a chain is uploaded before one of its checkpoints has passed the repository's checks.
 //   2. The service learns that a commit is restorable only after this process has stored a base of its chain, and

@@ -8,6 +8,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <iostream>
 #include <system_error>
 #include <utility>
 
@@ -18,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
@@ -35,6 +37,7 @@ namespace {
 constexpr int kProgramNotFound = 127;
 constexpr int kRcloneFolderNotFound = 3;
 constexpr std::size_t kRcloneErrorBytesMax = 600;
+constexpr absl::Duration kRcloneReport = absl::Seconds(10);
 constexpr absl::Duration kExitPoll = absl::Milliseconds(10);
 
 struct Finished {
@@ -49,14 +52,30 @@ absl::Status CannotRunRclone() {
 
 std::string PathOfDescriptor(int descriptor) { return absl::StrCat("/proc/self/fd/", descriptor); }
 
-absl::StatusOr<int> AwaitExit(pid_t child, const std::stop_token& stop) {
+// Returns the end of rclone's last report of progress, such as ": 3 MiB / 12 MiB, 25%, 1.5 MiB/s, ETA 6s", or "".
+std::string LastProgressIn(const std::string& errors) {
+  const std::size_t eta = errors.rfind(", ETA ");
+  if (eta == std::string::npos) return "";
+  const std::size_t begin = errors.rfind(':', eta) + 1;
+  return absl::StrCat(": ", absl::StripAsciiWhitespace(errors.substr(begin, errors.find('\n', eta) - begin)));
+}
+
+// Reports a long run on standard error, so that neither a slow link nor a hanging bucket is silent.
+absl::StatusOr<int> AwaitExit(pid_t child, const std::string& what, int errors, const std::stop_token& stop) {
+  const absl::Duration begun = MonotonicNow();
+  absl::Duration report_after = kRcloneReport;
   int status = 0;
   for (pid_t ended = 0; ended != child; ended = waitpid(child, &status, WNOHANG)) {
     if (ended < 0 && errno != EINTR) return CannotRunRclone();
+    if (MonotonicNow() - begun > report_after) {
+      std::cerr << absl::StrCat(what, " has run for ", absl::FormatDuration(report_after),
+                                LastProgressIn(ReadFile(PathOfDescriptor(errors)).value_or("")), "\n");
+      report_after += kRcloneReport;
+    }
     if (!daybook::internal::WaitForStop(stop, kExitPoll)) continue;
     kill(child, SIGTERM);
     waitpid(child, &status, 0);
-    return absl::CancelledError("rclone was stopped");
+    return absl::CancelledError(what + " did not finish in time");
   }
   return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
@@ -84,7 +103,7 @@ absl::StatusOr<Finished> RunToEnd(std::vector<std::string> command, std::string_
     _exit(kProgramNotFound);
   }
   Finished finished;
-  DAYBOOK_ASSIGN_OR_RETURN(finished.code, AwaitExit(child, stop));
+  DAYBOOK_ASSIGN_OR_RETURN(finished.code, AwaitExit(child, absl::StrCat("rclone ", command.at(1)), streams[2], stop));
   DAYBOOK_ASSIGN_OR_RETURN(finished.output, ReadFile(PathOfDescriptor(streams[1])));
   DAYBOOK_ASSIGN_OR_RETURN(finished.errors, ReadFile(PathOfDescriptor(streams[2])));
   return finished;
@@ -94,6 +113,7 @@ absl::StatusOr<Finished> RunToEnd(std::vector<std::string> command, std::string_
 std::string LastMessageOf(const std::string& errors) {
   std::string message;
   for (const absl::string_view line : absl::StrSplit(errors, '\n', absl::SkipWhitespace())) {
+    if (absl::StrContains(line, ", ETA ")) continue;                                     // progress
     if (absl::ascii_isdigit(static_cast<unsigned char>(line.front()))) message.clear();  // the date of a new one
     absl::StrAppend(&message, message.empty() ? "" : " ", absl::StripAsciiWhitespace(line));
   }
@@ -178,8 +198,9 @@ class RcloneObjects final : public ObjectStore {
     const std::string action = command.front();
     command.insert(command.begin(), "rclone");
     // rclone's own limits would hide an outage for many minutes.
-    command.insert(command.end(), {"--ask-password=false", "--contimeout=15s", "--timeout=1m", "--retries=2",
-                                   "--low-level-retries=3", "--"});
+    command.insert(command.end(),
+                   {"--ask-password=false", "--contimeout=15s", "--timeout=1m", "--retries=2", "--low-level-retries=3",
+                    "--stats=3s", "--stats-one-line", "--stats-log-level=NOTICE", "--"});
     command.insert(command.end(), paths.begin(), paths.end());
     DAYBOOK_ASSIGN_OR_RETURN(Finished finished, RunToEnd(std::move(command), input, stop_));
     if (finished.code == 0) return std::move(finished.output);

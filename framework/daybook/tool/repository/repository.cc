@@ -112,7 +112,7 @@ absl::Status Repository::CheckMarked(const Listing& listing) const {
   if (listing.contains(kRepositoryFile)) return absl::OkStatus();
   return BackupRefusal(absl::StrCat(name_, " holds no repository: ", kRepositoryFile, " is missing. Check the path, ",
                                     is_folder() ? "and that its disk is mounted" : "and rclone's encryption password",
-                                    ". To create a repository there, run daybook backup once with --init"));
+                                    ". Only a new repository needs daybook backup --init"));
 }
 
 bool Repository::is_folder() const { return !name_.starts_with(kRclonePrefix); }
@@ -178,8 +178,9 @@ absl::StatusOr<fs::path> Repository::CheckDownload(const std::string& object, co
   if (!is_complete() && absl::IsDataLoss(downloaded)) downloaded = objects_->Download({object}, folder);
   if (is_complete()) return folder / object;
   if (absl::IsDataLoss(downloaded)) return Annotate(downloaded, PathOf(object) + " is damaged");
-  return absl::UnavailableError(
-      absl::StrCat(PathOf(object), " cannot be downloaded", downloaded.ok() ? "" : ": ", downloaded.message()));
+  return absl::UnavailableError(absl::StrCat(PathOf(object), " cannot be downloaded into ",
+                                             folder.parent_path().string(), downloaded.ok() ? "" : ": ",
+                                             downloaded.message()));
 }
 
 absl::Status Repository::ForEach(const std::vector<std::string>& objects, const Listing& listing, Visitor visit,

@@ -65,7 +65,7 @@ absl::Status DownloadBase(const Repository& repository, const Listing& listing, 
     const BackedUpFile& file = base.list.files[i];
     DAYBOOK_RETURN_IF_ERROR(CreateFolders((data / file.path).parent_path()));
     const absl::Status copied = CheckFileObject(repository, file, downloaded, data / file.path);
-    if (!absl::IsDataLoss(copied) && downloaded.ok()) return copied;
+    if (!absl::IsDataLoss(copied)) return copied;
     return {copied.code(), absl::StrCat(copied.message(), ". It holds ", file.path,
                                         ". To use an earlier backup, add --skip=", file.object)};
   };

@@ -42,8 +42,9 @@ absl::StatusOr<ScratchFolder> ScratchFolder::Make(fs::path parent) {
   std::error_code error;
   const char* const advice = parent.empty() ? ". Set TMPDIR to a writable folder" : "";
   if (parent.empty()) parent = fs::temp_directory_path(error);
+  if (error) return absl::UnavailableError(absl::StrCat("TMPDIR cannot be used: ", error.message(), advice));
   std::string folder = (parent / absl::StrCat(kScratchPrefix, "XXXXXX")).string();
-  if (!error && mkdtemp(folder.data()) == nullptr) error.assign(errno, std::generic_category());
+  if (mkdtemp(folder.data()) == nullptr) error.assign(errno, std::generic_category());
   if (error) return absl::UnavailableError(absl::StrCat("cannot create ", folder, ": ", error.message(), advice));
   DAYBOOK_ASSIGN_OR_RETURN(std::shared_ptr<void> lock, LockFolder(folder, Sharing::kExclusive));
   RemoveAbandonedScratch(parent);

@@ -16,9 +16,9 @@ from pages import EXAMPLE, FRAMEWORK, STRING, Mismatch, escaped, section, source
 PROGRAMS = {"payee": "App", "transfers": "Cluster", "beneficiary": "Capture", "beneficiary-command": "RunCommands",
             "beneficiary-query": "RunQueries", "beneficiary-gateway": "RunGateway", "beneficiary-switch": ""}
 APP_PARTS = ("App", "Cluster", "Capture")
-# The settings that `beneficiary` gets from topics::Kafka() instead of capture.
+# The settings that `transfers` gets from topics::Kafka() instead of the cluster.
 KAFKA_GROUPS = ("Topics", "Events", "Writes")
-KAFKA_SETTINGS = ("cursor_secret_file", "recover_from_topics", "replay_dead_letters")
+KAFKA_SETTINGS = ("cursor_secret_file", "forget_positions", "recover_from_topics", "replay_dead_letters")
 # The framework's names of the settings that the example renames.
 RENAMED = {"bos": "sources", "bos_records": "records", "bos_instance": "instance"}
 # Settings whose default every program has to supply.
@@ -52,11 +52,11 @@ def of_other_extensions(root: pathlib.Path) -> Iterator[Setting]:
             yield Setting(group, name, default.strip('"{}'), re.sub(r'"\s*"', "", meaning)[1:-1])
 
 
-def extension_of(setting: Setting) -> str:
-    """Which of the extensions that only `beneficiary` has brings this setting."""
-    if setting.group in KAFKA_GROUPS or setting.name in KAFKA_SETTINGS:
+def extension_of(setting: Setting, part: str) -> str:
+    """Which extension of the program that shows this part brings the setting."""
+    if part == "Cluster" and (setting.group in KAFKA_GROUPS or setting.name in KAFKA_SETTINGS):
         return "Kafka"
-    return {"Erasure": "Sweep", "Tokens": "Oidc"}.get(setting.group, "Capture")
+    return {"Erasure": "Sweep", "Tokens": "Oidc"}.get(setting.group, part) if part == "Capture" else part
 
 
 def generic(setting: Setting, program: str) -> Setting:
@@ -87,7 +87,7 @@ def split(helps: dict[str, str], of_framework: set[str], of_switch: set[str],
             if (part in APP_PARTS or setting.group == "Tokens") and common.name in of_app:
                 common = of_app[common.name]
             elif part and not is_own:
-                framework[common].append(extension_of(common) if part == "Capture" else part)
+                framework[common].append(extension_of(common, part))
                 if part in APP_PARTS:
                     of_app[common.name] = common
             if program.startswith("beneficiary") and (is_own or setting != common):

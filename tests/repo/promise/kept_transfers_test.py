@@ -5,6 +5,7 @@ The transfer named `expires` is overdue, and the others expire in 2096 or later,
 Run by ctest; by hand: kept_transfers_test.py TRANSFERS DAYBOOK
 """
 
+import json
 import pathlib
 import sys
 import unittest
@@ -26,7 +27,11 @@ class TransfersTest(kept.KeptTest):
         self.calls = self.when_free(port, lambda: participants.Participants(port, self.ids)).calls
         self.service = self.enterContext(Service(TRANSFERS, self.unpack(f"{name}/data.tar.xz") / "data",
                                                  f"--outcome_retention={kept.OUTCOME_RETENTION}", *flags))
-        self.assert_answers(self.service, kept.lines_of(f"{name}/answers.ndjson.gz"), at_least=answers)
+        recorded = kept.lines_of(f"{name}/answers.ndjson.gz")
+        for then in recorded:  # the accounts' read model has a new version, which If-Match ignores
+            if then["request"].startswith("/accounts/") and then["etag"]:
+                then["etag"] = then["etag"][:-1] + '.v2"'
+        self.assert_answers(self.service, recorded, at_least=answers)
 
     def complete(self, owed, open_transfers, **positions):
         """Waits for the owed calls, commits the open transfers, and stops the service. Returns any other calls."""
@@ -40,10 +45,15 @@ class TransfersTest(kept.KeptTest):
         self.assert_eventually(lambda: results - self.calls, set())
         self.assertEqual(self.service.stop(), 0)
         self.run_tool(DAYBOOK, "verify", self.service.data_dir)
+        self.run_tool(TRANSFERS, "--verify", f"--data_dir={self.service.data_dir}")
         return self.calls - owed - results
 
     def test_the_processes_of_release_3_finish(self):
         self.start("0.3.0/transfers", 17)
+        west = json.dumps({"net_debit_cap": "1.00", "endpoint": kept.facts_of("0.3.0/transfers")["endpoint"]})
+        statuses = [self.service.request("PUT", "/accounts/west.EUR", {"If-Match": tag}, west)[0]
+                    for tag in ('"2"', '"1"')]
+        self.assertEqual(statuses, [412, 202], "an ETag of that release no longer works")
         owed = {("received", "POST"), ("reserved-request-pending", "POST"), ("committed-callback-pending", "PUT"),
                 ("committed-patch-pending", "PATCH"), ("aborted-callback-pending", "PUT")}
         others = self.complete(owed, ("received", "reserved", "reserved-request-pending"),

@@ -34,7 +34,8 @@ function(daybook_random_plans name)
   daybook_random_test(${name} ${files})
 endfunction()
 
-daybook_random_plans(plans continuous-backup copies cluster failing-disk kills query-service-rebuild restore sweeps topics)
+daybook_random_plans(plans continuous-backup copies cluster failing-disk kills query-service-rebuild
+                     restore sweeps topics)
 daybook_random_plans(mistakes cluster-mistakes topic-mistakes old-files wrong-files)
 set(short_plan ${CMAKE_CURRENT_SOURCE_DIR}/plans/query-service-rebuild.json)
 daybook_random_test(finds_duplicates ${short_plan} --seeded-bug=dedup_unchecked_in_store)

@@ -54,8 +54,9 @@ TEST_F(SourceWatchTest, AQuietDatabaseIsToldFromADeadConnectorByHeartbeats) {
   MakeTopic();
   Beat();
   const auto watch = Start(absl::Milliseconds(200));
-  EXPECT_TRUE(Eventually([&] { return absl::IsUnavailable(watch->Check(Status(5))); }));
-  EXPECT_THAT(std::string(watch->Check(Status(5)).message()), HasSubstr("the connector of the depot uk"));
+  absl::Status silent;  // a second check may find that the first heartbeat has just been read
+  EXPECT_TRUE(Eventually([&] { return absl::IsUnavailable(silent = watch->Check(Status(5))); }));
+  EXPECT_THAT(std::string(silent.message()), HasSubstr("the connector of the depot uk"));
   EXPECT_EQ(watch->Note(Depot()), "");
   EXPECT_TRUE(Eventually([&] {
     Beat();

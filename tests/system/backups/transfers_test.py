@@ -105,6 +105,7 @@ class TransfersTest(BackupCase):
             first = now()
             for _ in range(BUFFER_BYTES * 3 // (4 * PACKET_BYTES) + 1):
                 self.assertEqual(self.banks.pay(PACKET_BYTES), 202)
+            gap = now()
             self.assertLess(self.protected_until(), first, "the lag hides the discarded writes")
             if self.given.long:
                 self.until(lambda: b"unprotected" in self.service.request("GET", "/readyz?verbose", edge="admin")[2],
@@ -115,7 +116,6 @@ class TransfersTest(BackupCase):
         self.await_protection()
         self.assertIn("its buffer has overflowed", self.follower.said())
         self.lose_machine()
-        gap = list(self.banks.transfers.values())[100].sent
         self.assertRegex(self.refusal("restore", self.repository, self.data, f"--before={gap.isoformat()}"),
                          "nearest earlier time.*nearest later time")
         self.restore()

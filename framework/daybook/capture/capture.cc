@@ -100,9 +100,9 @@ absl::Status CaptureInApp::ReadSettings(const app::Settings& settings) {
   others_use_brokers_ =
       settings.roles.Has(kConsumer) || settings.roles.Has(kPublisher) || settings.roles.Has(kTopicListener);
   if (settings.continuous_backup && !records_.empty() && !dry_run_) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "--continuous_backup cannot be combined with ", Setting("records"),
-        ": a restore would read part of the file twice. Import the file first, and then restart without it"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("--continuous_backup cannot be combined with ", Setting("records"),
+                     ": a restore would read part of the file twice. Import the file first, then turn on the backup"));
   }
   return Check();
 }

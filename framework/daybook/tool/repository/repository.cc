@@ -104,7 +104,7 @@ absl::Status Repository::CheckVersion(const Listing& listing) const {
     DAYBOOK_ASSIGN_OR_RETURN(const std::string text, ReadFile(*file));
     if (text == kRepositoryVersion) return absl::OkStatus();
     return BackupRefusal(absl::StrCat(PathOf(kRepositoryFile), " is damaged, or from a later release of daybook. Use ",
-                                      "that release. If there is none, give the object this line: {\"version\":1}"));
+                                      "that release, or replace a damaged object with this line: {\"version\":1}"));
   });
 }
 

@@ -111,9 +111,9 @@ target_include_directories(live_probe PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(live_probe PRIVATE daybook_warnings daybook::kafka Boost::headers simdjson::simdjson
   Threads::Threads absl::flags absl::flags_parse absl::flags_usage)
 if(DAYBOOK_BUILD_TESTS)
-  add_test(NAME bench.live COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/live/figures_test.py)
+  add_test(NAME bench.live COMMAND ${daybook_python} bench.live.figures_test)
   add_test(NAME bench.reports
-    COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/harness/reports_test.py)
+    COMMAND ${daybook_python} bench.harness.reports_test)
   set_tests_properties(bench.live bench.reports PROPERTIES LABELS "unit;slow;costly")
 endif()
 

@@ -1,5 +1,10 @@
 include(GoogleTest)
 
+# Starts a Python module of this repository in the test's working directory:
+#
+#   add_test(NAME accounts.api COMMAND ${daybook_python} tests.system.accounts.api_test ARGUMENT…)
+set(daybook_python Python3::Interpreter ${PROJECT_SOURCE_DIR}/tests/start.py)
+
 # A test's own code runs once, so its cost is compile time. It gets no optimisation, and no line tables, because
 # assertions name their lines. ThreadSanitizer keeps the build's optimisation, because inlining
 # decides which frames the suppressions in tests/tsan.supp see.

@@ -7,7 +7,7 @@ import sys
 
 from stack import cluster_demo, overview, records
 from stack import demo as demonstration
-from stack.base import BUILD, ROOT, Problem, say
+from stack.base import BUILD, Problem, say
 from stack.stack import DIRECTORY, Stack
 
 BINARIES = BUILD / "examples" / "beneficiary"
@@ -130,8 +130,7 @@ def demo(arguments):
 
 def soak(arguments):
     """The long test: it has a stack and a command line of its own."""
-    script = ROOT / "tests" / "system" / "stack" / "soak.py"
-    os.execv(sys.executable, [sys.executable, str(script), *arguments])
+    os.execv(sys.executable, [sys.executable, "-m", "tests.system.stack.soak", *arguments])
 
 
 def parser():

@@ -4,8 +4,6 @@ CI repeats a test that failed, in case it is only unstable. It never repeats one
 crash: these are failures even if they happen once in a thousand runs.
 
     self.assertEqual(found, acknowledged, data_fault("acknowledged events are missing after a kill"))
-
-How a test finds this module is in tests/__init__.py.
 """
 
 import signal

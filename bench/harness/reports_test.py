@@ -1,14 +1,10 @@
-#!/usr/bin/env python3
 """Tests of what ./dev bench peers, growth, cluster, creates and transfers compute from made-up figures."""
 
 import html.parser
 import json
-import pathlib
-import sys
 import types
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from bench.cluster import report as cluster
 from bench.counts import callgrind, report as counts
 from bench.creates import report as creates

@@ -1,14 +1,10 @@
-#!/usr/bin/env python3
 """Tests of what ./dev bench live computes, on made-up moments: no stack."""
 
 import html.parser
 import json
-import pathlib
 import random
-import sys
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from bench.live import figures, load, page, report
 
 BEGIN = 1_700_000_000_000_000

@@ -37,8 +37,8 @@ def select(scope: Scope, candidates: Sequence[Candidate], limit: int) -> tuple[l
 
 def lint(scope: Scope) -> Plan:
     yield Task("format", [Step(["./dev", "fmt", "--check"])], missing=missing_llvm("clang-format-14"))
-    yield Task("layers and rules", [Step(python("tests/repo/lint/lint.py"))])
-    yield Task("ruff and mypy", [Step(python("tests/repo/lint/new_files.py", "--python"))])
+    yield Task("layers and rules", [Step(python("-m", "tests.repo.lint.lint"))])
+    yield Task("ruff and mypy", [Step(python("-m", "tests.repo.lint.new_files", "--python"))])
     scope.configure("release")
     names, deferred = select(scope, tidy.candidates(), TIDY_TARGETS_MAX)
     if names:

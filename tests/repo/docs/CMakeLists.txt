@@ -2,23 +2,23 @@
 if(DAYBOOK_SANITIZE)
   return()
 endif()
-add_test(NAME docs.snippets_and_links COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_snippets.py)
-add_test(NAME docs.modules COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_modules.py)
-add_test(NAME docs.api COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_api.py)
-add_test(NAME docs.checks_go_red COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_snippets_test.py)
-add_test(NAME docs.reasons COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/generate.py)
-add_test(NAME docs.generators COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/generate_test.py)
-add_test(NAME docs.site COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/site_test.py)
+add_test(NAME docs.snippets_and_links COMMAND ${daybook_python} tests.repo.docs.check_snippets)
+add_test(NAME docs.modules COMMAND ${daybook_python} tests.repo.docs.check_modules)
+add_test(NAME docs.api COMMAND ${daybook_python} tests.repo.docs.check_api)
+add_test(NAME docs.checks_go_red COMMAND ${daybook_python} tests.repo.docs.check_snippets_test)
+add_test(NAME docs.reasons COMMAND ${daybook_python} tests.repo.docs.generate)
+add_test(NAME docs.generators COMMAND ${daybook_python} tests.repo.docs.generate_test)
+add_test(NAME docs.site COMMAND ${daybook_python} tests.repo.docs.site_test)
 if(TARGET beneficiary)
   add_test(NAME docs.readme_requests
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_requests_test.py $<TARGET_FILE:beneficiary>
+           COMMAND ${daybook_python} tests.repo.docs.readme_requests_test $<TARGET_FILE:beneficiary>
                    $<IF:$<CONFIG:Dev>,dev,other>)
   set_tests_properties(docs.readme_requests PROPERTIES TIMEOUT 300 LABELS "system;starter")
 endif()
 if(TARGET beneficiary AND TARGET beneficiary-switch AND TARGET payee AND TARGET transfers)
   # With the folder of the examples instead, the test would need all of them.
   add_test(NAME docs.generated_pages
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/generate.py $<TARGET_FILE:payee>
+           COMMAND ${daybook_python} tests.repo.docs.generate $<TARGET_FILE:payee>
                    $<TARGET_FILE:transfers> $<TARGET_FILE:beneficiary> $<TARGET_FILE:beneficiary-command>
                    $<TARGET_FILE:beneficiary-query> $<TARGET_FILE:beneficiary-gateway>
                    $<TARGET_FILE:beneficiary-switch>)

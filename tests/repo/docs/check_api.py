@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The example's api.md lists every operation of the Beneficiary API: those of openapi.json, and the gRPC methods.
 
 usage: check_api.py      also as ./dev docs
@@ -11,7 +10,6 @@ import pathlib
 import re
 import sys
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
 
 ROW = re.compile(r"^\| `([A-Z]+ /[^`]*)` \|(?: `(\w+)`)? \|", re.MULTILINE)

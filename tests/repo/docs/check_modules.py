@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """framework/README.md lists every module of the framework, and docs/install.md every CMake component.
 
 usage: check_modules.py      also as ./dev docs
@@ -8,7 +7,6 @@ import pathlib
 import re
 import sys
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
 
 

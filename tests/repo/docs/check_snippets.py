@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The documents are true: snippets equal the compiled code, links lead somewhere, and the tests that they name exist.
 
 usage: check_snippets.py [--update] [FILE…]       also as ./dev docs [--update]; without FILE: the whole manual
@@ -14,7 +13,6 @@ import pathlib
 import re
 import sys
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
 
 SNIPPET = re.compile(r"<!-- snippet (\S+)(?: (\S+))? -->\n```(\w*)\n(.*?)^```$", re.DOTALL | re.MULTILINE)

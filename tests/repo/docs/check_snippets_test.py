@@ -1,4 +1,4 @@
-"""Shows the checks of the documents going red. Run by ctest; by hand: python3 tests/repo/docs/check_snippets_test.py"""
+"""Shows the checks of the documents going red. Run by ctest; by hand: python3 -m tests.repo.docs.check_snippets_test"""
 
 import contextlib
 import io
@@ -7,9 +7,7 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import check_modules  # noqa: E402
-import check_snippets  # noqa: E402
+from tests.repo.docs import check_modules, check_snippets
 
 CODE = "int a;\n  // [body]\n  int b;\n    int c;\n  // [body]\n"
 GOOD = "# T\n\n<!-- snippet x.cc body -->\n```cpp\nint b;\n  int c;\n```\n"

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Checks the generated reference pages of the framework and of the Beneficiary example, or rewrites them.
 
 usage: generate.py [--update] [EXAMPLES | PROGRAM…]      also as ./dev docs [--update]
@@ -12,12 +11,9 @@ import functools
 import pathlib
 import sys
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import metrics
-import reasons
-import settings
-from pages import EXAMPLE, FRAMEWORK, Mismatch
 from tests import ROOT
+from tests.repo.docs import metrics, reasons, settings
+from tests.repo.docs.pages import EXAMPLE, FRAMEWORK, Mismatch
 
 FOLDERS = {FRAMEWORK: "docs/reference", EXAMPLE: f"{EXAMPLE}/docs"}
 MARKER = "<!-- generated: do not edit below this line -->\n"

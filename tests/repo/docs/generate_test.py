@@ -1,17 +1,12 @@
 """The generators of the reference pages report what is missing, and the Doxygen filter translates our comments."""
 
 import pathlib
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import generate
-import metrics
-import reasons
-import settings
 from docs.doxygen import comment_filter
-from pages import EXAMPLE, FRAMEWORK, Mismatch
+from tests.repo.docs import generate, metrics, reasons, settings
+from tests.repo.docs.pages import EXAMPLE, FRAMEWORK, Mismatch
 
 
 class GeneratorsTest(unittest.TestCase):

@@ -12,8 +12,8 @@ import tempfile
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from pages import EXAMPLE, FRAMEWORK, STRING, Mismatch, escaped, section, sources
 from stack.daybook import Service
+from tests.repo.docs.pages import EXAMPLE, FRAMEWORK, STRING, Mismatch, escaped, section, sources
 from tests.system.upstream import Upstream
 
 DECLARED = re.compile(

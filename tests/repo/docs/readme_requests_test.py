@@ -1,11 +1,9 @@
-#!/usr/bin/env python3
 """Sends the README's requests to the service that ./dev run starts, on ports of its own.
 
 usage: readme_requests_test.py BINARY dev|other     whether it is a development build
 """
 
 import json
-import pathlib
 import re
 import shlex
 import subprocess
@@ -13,7 +11,6 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import FIXTURES, ROOT
 from tests.system.service import Service
 

@@ -4,7 +4,7 @@ import pathlib
 import re
 import tomllib
 
-from pages import EXAMPLE, FRAMEWORK, Mismatch, section, sources
+from tests.repo.docs.pages import EXAMPLE, FRAMEWORK, Mismatch, section, sources
 
 LISTS = {FRAMEWORK: "framework/reasons.toml", EXAMPLE: f"{EXAMPLE}/reasons.toml"}
 LITERAL = re.compile(r'"([A-Z][A-Z0-9_]+[A-Z0-9])"')

@@ -10,7 +10,7 @@ import subprocess
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from pages import EXAMPLE, FRAMEWORK, STRING, Mismatch, escaped, section, sources
+from tests.repo.docs.pages import EXAMPLE, FRAMEWORK, STRING, Mismatch, escaped, section, sources
 
 # Each program, and the part of the framework that it shows. Each App has all parts of the one before it.
 PROGRAMS = {"payee": "App", "transfers": "Cluster", "beneficiary": "Capture", "beneficiary-command": "RunCommands",

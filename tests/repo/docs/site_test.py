@@ -2,11 +2,9 @@
 """Tests how documents become the pages of the site. It needs neither MkDocs nor Doxygen."""
 
 import pathlib
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from docs.site.content import Api, Content, navigation, with_wide_lists
 
 API = Api("""<tagfile>

@@ -15,10 +15,9 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import arm64_sysroot
 from tests import ROOT
 from tests.data_fault import data_fault
+from tests.repo.house import arm64_sysroot
 from tests.system.service import Service, verify
 
 SYSROOT = ROOT / "build" / "arm64" / "sysroot"

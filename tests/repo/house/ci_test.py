@@ -1,4 +1,4 @@
-"""Tests of .ci/run and ./dev check on a sample project. Run by ctest; by hand: python3 tests/repo/house/ci_test.py"""
+"""Tests of .ci/run and ./dev check on a sample project. Run by ctest; by hand: python3 -m tests.repo.house.ci_test"""
 
 import pathlib
 import re
@@ -7,7 +7,6 @@ import sys
 import time
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import wait_until
 from stack.process import started_at
 from tests.repo.check.sample_project import MODULES, SampleProjectTest

@@ -1,6 +1,6 @@
 """Tests of ./dev itself: its help, its checks, and `./dev run` with a stand-in for the service.
 
-Run by ctest; by hand: python3 tests/repo/house/dev_test.py
+Run by ctest; by hand: python3 -m tests.repo.house.dev_test
 """
 
 import os
@@ -15,7 +15,6 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import free_ports
 from tests import ROOT
 

@@ -20,12 +20,11 @@ import tempfile
 import types
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from minimal_system import SYSTEMS, System
 from stack.base import free_ports
 from tests import ROOT
 from tests.data_fault import data_fault
 from tests.repo.docs import readme_requests_test as readme
+from tests.repo.house.minimal_system import SYSTEMS, System
 from tests.system.service import Service, verify
 
 STEPS = ("clone", "run", "data", "test", "git", "installed")

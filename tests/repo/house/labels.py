@@ -10,8 +10,7 @@ import sys
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-from listed_tests import listed_tests  # noqa: E402
+from tests.repo.house.listed_tests import listed_tests
 
 LABELS = {"unit", "system", "browser", "node", "rebuild", "stack"}
 

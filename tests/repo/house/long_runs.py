@@ -6,14 +6,12 @@ usage: ./dev test --long [NAME…] [--seed N] [--minutes N] [--transfers N] [--p
 
 import argparse
 import os
-import pathlib
 import random
 import subprocess
 import sys
 import time
 from collections.abc import Sequence
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import RELEASE
 from tests import ROOT
 
@@ -30,162 +28,162 @@ TOOL = RELEASE / "framework" / "daybook" / "tool" / "daybook"
 SUBSCRIBED_PARCELS = RELEASE / "tests" / "system" / "subscriptions" / "subscribed_parcels"
 DUMP_TABLES = RELEASE / "tests" / "system" / "beneficiary-query" / "dump_tables"
 
-# name: (what it does, script, arguments). Each script takes --seed; CI runs most of them with fewer kills.
+# name: (what it does, module, arguments). Each module takes --seed; CI runs most of them with fewer kills.
 RUNS: dict[str, tuple[str, str, list[object]]] = {
     "store": (
         "crashes, full disks and damaged files of the event store, and a store of 10 million events: 20 minutes",
-        "framework/daybook/store/tests/long_crashes.py",
+        "framework.daybook.store.tests.long_crashes",
         [RELEASE],
     ),
     "api": (
         "generated requests against the OpenAPI document: 2 minutes",
-        "tests/system/beneficiary/schemathesis_test.py",
+        "tests.system.beneficiary.schemathesis_test",
         [BENEFICIARY, RELEASE / "schemathesis-venv"],
     ),
     "ingestion": (
         "25 kills of the service while it ingests the changes of BOS: 3 minutes",
-        "tests/system/beneficiary/ingest_kill_test.py",
+        "tests.system.beneficiary.ingest_kill_test",
         [BENEFICIARY, "--kills", 25],
     ),
     "commands": (
         "30 kills of beneficiary-command and 5 of its broker, under load: 2 minutes",
-        "tests/system/beneficiary-command/kill_test.py",
+        "tests.system.beneficiary-command.kill_test",
         [COMMAND, "--kills", 30, "--broker-kills", 5, "--commands", 20000],
     ),
     "cluster": (
         "100 take-overs between instances that share a journal, while brokers fail: 10 minutes",
-        "tests/system/cluster/take_over_test.py",
+        "tests.system.cluster.take_over_test",
         [CLUSTER / "journal_instance", CLUSTER / "journal_witness", "--rounds", 100],
     ),
     "failover": (
         "20 killed and frozen leaders of a cluster that follows BOS, writes back and publishes: 7 minutes",
-        "tests/system/stack/failover_test.py",
+        "tests.system.stack.failover_test",
         [BINARIES, "--faults", 20],
     ),
     "migration": (
         "the moves from beneficiary-command and from beneficiary --bos to the recommended deployment: 2 minutes",
-        "tests/system/stack/migration_test.py",
+        "tests.system.stack.migration_test",
         [BINARIES],
     ),
     "erasure": (
         "BOS masks and deletes beneficiaries, until no file and no topic has their values: 4 minutes",
-        "tests/system/stack/erasure_test.py",
+        "tests.system.stack.erasure_test",
         [BINARIES, TOOL],
     ),
     "network": (
         "30 cut networks, frozen instances and dead brokers while a cluster takes writes: 15 minutes",
-        "tests/system/cluster/faults_test.py",
+        "tests.system.cluster.faults_test",
         [BENEFICIARY, CLUSTER / "journal_witness", "--rounds", 6],
     ),
     "links": (
         "20 seeds that cut single links of a cluster in one direction, and time the failover: 20 minutes",
-        "tests/system/cluster/faults_test.py",
+        "tests.system.cluster.faults_test",
         [BENEFICIARY, CLUSTER / "journal_witness", "--link-seeds", 20],
     ),
     "upgrade": (
         "a rolling upgrade of a cluster from the release in --old_build, without a failed request: 2 minutes",
-        "tests/system/cluster/upgrade_test.py",
+        "tests.system.cluster.upgrade_test",
         [RELEASE],
     ),
     "alerts": (
         "the Helm chart's alerts in a real Prometheus, under each fault of an accounts cluster: 10 minutes",
-        "tests/repo/packaging/alerts_under_faults.py",
+        "tests.repo.packaging.alerts_under_faults",
         [ACCOUNTS, TOOL],
     ),
     "queries": (
         "40 kills of beneficiary-query while changes come: 2 minutes",
-        "tests/system/beneficiary-query/kill_test.py",
+        "tests.system.beneficiary-query.kill_test",
         [BENEFICIARY, COMMAND, QUERY, DUMP_TABLES, "--kills", 40, "--commands", 10000],
     ),
     "subscriptions": (
         "20 kills of subscribers and of their service or cluster, and a million unread events: 4 minutes",
-        "tests/system/subscriptions/run.py",
+        "tests.system.subscriptions",
         ["kill_test", "cluster_test", "resources_test", "--service", SUBSCRIBED_PARCELS, "--tool", TOOL,
          "--kills", 20, "--events", 1_000_000],
     ),
     "transfers": (
         "100 kills of the example transfers while a million transfers move money: up to two hours",
-        "tests/system/transfers/kill_test.py",
+        "tests.system.transfers.kill_test",
         [TRANSFERS, WITNESS, "--kills", 100],
     ),
     "resizing": (
         "money is conserved while a cluster grows from three to six instances and shrinks again, ten times with kills",
-        "tests/system/transfers/resizing_test.py",
+        "tests.system.transfers.resizing_test",
         [TRANSFERS, WITNESS, "instances", "--rounds", 10],
     ),
     "accounts": (
         "50 kills of the example accounts while 1,000 accounts go through sagas with a failing partner: 1 minute",
-        "tests/system/accounts/kill_test.py",
+        "tests.system.accounts.kill_test",
         [ACCOUNTS, "--accounts", 1000, "--kills", 50],
     ),
     "archive": (
         "20 kills of the archive while 100,000 events arrive, and the rate of a replay: 2 minutes",
-        "tests/system/archive/run.py",
+        "tests.system.archive",
         [BINARIES.parent / "archive" / "daybook-archive", TOOL, "--long"],
     ),
     "mongo": (
         "40 killed and frozen sidecars and servers while documents change in MongoDB, and random versions: 9 minutes",
-        "tests/system/mongo_outbox/run.py",
+        "tests.system.mongo_outbox",
         ["--long"],
     ),
     "consolidation": (
         "20 kills while two live BOS databases are merged, and the repair of a TRUNCATE: 5 minutes",
-        "tests/system/consolidation/run.py",
+        "tests.system.consolidation",
         [MERGER, TOOL, "--long"],
     ),
     "applications": (
         "two live copies of a Django shop and of a forum are merged, and compared through their ORM: 6 minutes",
-        "tests/system/consolidation/run.py",
+        "tests.system.consolidation",
         [MERGER, TOOL, "--applications"],
     ),
     "destination": (
         "changes in 20 random orders, with kills, into the destination of a consolidation: 4 minutes",
-        "tests/system/consolidation/apply/run.py",
+        "tests.system.consolidation.apply",
         [MERGER, "--long"],
     ),
     "lake": (
         "killed and frozen writers of a data lake, in a folder and on S3: 8 minutes",
-        "tests/system/lake/run.py",
+        "tests.system.lake",
         ["--long"],
     ),
     "backups": (
         "lost machines, a hanging bucket, 20 restore times and 20 killed followers, with SeaweedFS: 6 minutes",
-        "tests/system/backups/run.py",
+        "tests.system.backups",
         ["--long"],
     ),
     "health": (
         "every fault of every part, and what alerts, /readyz and the switch say of it: 15 minutes",
-        "tests/system/stack/health_test.py",
+        "tests.system.stack.health_test",
         [BINARIES, "--all"],
     ),
     "debian13": (
         "the README's commands in a fresh Debian 13, and data moved between RocksDB versions; needs root: 1 hour",
-        "tests/repo/house/fresh_clone.py",
+        "tests.repo.house.fresh_clone",
         ["debian13", BENEFICIARY],
     ),
     "conda": (
         "the same as an ordinary user who has only micromamba, in a system without a compiler; needs root: 1 hour",
-        "tests/repo/house/fresh_clone.py",
+        "tests.repo.house.fresh_clone",
         ["conda", BENEFICIARY],
     ),
     "arm64": (
         "the store's tests and the tutorial's service, cross-compiled and run under qemu, on data from x86: 30 minutes",
-        "tests/repo/house/arm64.py",
+        "tests.repo.house.arm64",
         [RELEASE / "examples" / "payee" / "payee"],
     ),
     "connector": (
         "150 restarts and 20 kills of the connector inside a backlog, without a lost change: 10 minutes",
-        "tests/system/stack/connector_restarts.py",
+        "tests.system.stack.connector_restarts",
         [BINARIES],
     ),
     "two-writers": (
         "changes in BOS and in Daybook at the same time, with kills, and clients that move between them: 1 hour",
-        "tests/system/stack/two_writers.py",
+        "tests.system.stack.two_writers",
         [BINARIES],
     ),
     "soak": (
         "changes in two BOS, with every fault that a deployment can have: 1 hour",
-        "tests/system/stack/soak.py",
+        "tests.system.stack.soak",
         [],
     ),
 }
@@ -198,12 +196,12 @@ NEED_ROOT = ("debian13", "conda")
 
 
 def run(name: str, seed: int, options: dict[str, object]) -> bool:
-    _, script, arguments = RUNS[name]
+    _, module, arguments = RUNS[name]
     again = ["--seed", str(seed)]
     for option, value in options.items():
         if value is not None and name in OPTIONS[option]:
             again += [f"--{option}", str(value)]
-    command = [sys.executable, str(ROOT / script), *map(str, arguments), *again]
+    command = [sys.executable, "-m", module, *map(str, arguments), *again]
     print(f"\n=== {name}, seed {seed}. Again by hand: ./dev test --long {name} {' '.join(again)}", flush=True)
     begin = time.monotonic()
     code = subprocess.run(command, cwd=ROOT, check=False).returncode

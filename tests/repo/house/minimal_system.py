@@ -13,7 +13,6 @@ import shutil
 import subprocess
 import sys
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
 
 # The mounts belong to a private namespace, so they end with the command, and removing build/ cannot reach through them.

@@ -15,10 +15,8 @@ import subprocess
 import sys
 from collections.abc import Iterator, Sequence
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from listed_tests import listed_tests  # noqa: E402
-from tests import ROOT  # noqa: E402
+from tests import ROOT
+from tests.repo.house.listed_tests import listed_tests
 
 TEST = re.compile(r"^(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\)", re.MULTILINE)
 PARAMETERS = re.compile(r"^INSTANTIATE_TEST_SUITE_P\(\s*(\w+),\s*(\w+)", re.MULTILINE)

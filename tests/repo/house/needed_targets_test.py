@@ -8,9 +8,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import labels  # noqa: E402
-import needed_targets  # noqa: E402
+from tests.repo.house import labels, needed_targets
 
 PLAIN = "TEST(PlainTest, OneIsOne) {}\nTEST_F(PlainTest,\n       TwoIsTwo) {}\n"
 SETS = "INSTANTIATE_TEST_SUITE_P(Recorded, SetTest, Values(1));\nTEST_P(SetTest, IsRead) {}\n"

@@ -1,6 +1,6 @@
 """Tests of run_tests.py and of what totals.py says of it, on small CTest projects.
 
-Run by ctest; by hand: python3 tests/repo/house/run_tests_test.py
+Run by ctest; by hand: python3 -m tests.repo.house.run_tests_test
 """
 
 import json
@@ -11,10 +11,10 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
+from tests import ROOT
 from tests.data_fault import data_fault
 
-HERE = pathlib.Path(__file__).resolve().parent
+START = [sys.executable, str(ROOT / "tests/start.py")]
 # Fails the first time, or the first few times. The folder counts how often it ran.
 FAILS_ONCE = "echo x >> runs; test $(wc -l < runs) -gt 1 || { echo the first time; exit 1; }"
 FAILS = "echo x >> runs; echo always; exit 1"
@@ -36,14 +36,14 @@ class RunTestsTest(unittest.TestCase):
             lines.append(f'add_test([=[{name}]=] sh run.sh)\n'
                          f'set_tests_properties([=[{name}]=] PROPERTIES WORKING_DIRECTORY [=[{folder}]=])\n')
         (self.build / "CTestTestfile.cmake").write_text("".join(lines))
-        return subprocess.run([sys.executable, HERE / "run_tests.py", self.build, *options], capture_output=True,
+        return subprocess.run([*START, "tests.repo.house.run_tests", self.build, *options], capture_output=True,
                               text=True, timeout=100, check=False)
 
     def runs_of(self, name):
         return len((self.build / name / "runs").read_text().splitlines())
 
     def totals(self):
-        done = subprocess.run([sys.executable, HERE / "totals.py", self.build], capture_output=True, text=True,
+        done = subprocess.run([*START, "tests.repo.house.totals", self.build], capture_output=True, text=True,
                               check=False)
         return done.returncode, done.stdout.splitlines()
 
@@ -67,7 +67,8 @@ class RunTestsTest(unittest.TestCase):
         self.assertIn("    always", lines)
 
     def test_a_failures_output_is_kept_though_a_later_test_lists_all_tests(self):
-        self.run_tests({"bad": "echo the reason; kill -ABRT $$", "labels": f"{sys.executable} {HERE}/labels.py .."})
+        labels = " ".join([*START, "tests.repo.house.labels", ".."])
+        self.run_tests({"bad": "echo the reason; kill -ABRT $$", "labels": labels})
         self.assertIn("the reason", (self.build / self.verdicts()["outputs"]["bad"]).read_text())
 
     def test_lost_data_a_crash_and_a_sanitizers_report_are_never_repeated(self):

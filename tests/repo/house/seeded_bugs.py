@@ -1,10 +1,8 @@
 """Every seeded bug in the framework is switched on by a test. CONTRIBUTING.md explains seeded bugs."""
 
-import pathlib
 import re
 import sys
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
 
 

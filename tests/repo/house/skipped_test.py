@@ -6,9 +6,8 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from skipped import reasons
 from tests import ROOT
+from tests.repo.house.skipped import reasons
 
 SCRIPTS = {
     "runs": "needs.need_programs('sh')",

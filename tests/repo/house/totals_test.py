@@ -1,6 +1,6 @@
 """Tests of totals.py with CTest's own form of results.
 
-Run by ctest; by hand: python3 tests/repo/house/totals_test.py
+Run by ctest; by hand: python3 -m tests.repo.house.totals_test
 """
 
 import contextlib
@@ -11,8 +11,7 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import totals  # noqa: E402
+from tests.repo.house import totals
 
 GOOD = '<testcase name="good" status="run"><system-out>\x1b[32m</system-out></testcase>'
 BAD = '<testcase name="bad" status="fail"><failure message=""/></testcase>'

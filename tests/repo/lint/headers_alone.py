@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Checks that each installed header compiles by itself, with the include paths of its component.
 
     headers_alone.py BUILD_FOLDER
@@ -18,7 +17,6 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
 from tests.needs import need_programs
 

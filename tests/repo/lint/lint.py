@@ -12,12 +12,12 @@ import re
 import subprocess
 import sys
 
-import layers
-import raw_log
-from source import Source
+if not __package__:  # started by its path, as editors and Git hooks do
+    sys.path[0] = str(pathlib.Path(__file__).resolve().parents[3])
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
+from tests.repo.lint import layers, raw_log
+from tests.repo.lint.source import Source
 
 LINE_MAX = 120
 FUNCTION_MAX = 70
@@ -39,6 +39,12 @@ ALLOWED = [
     ("raw_id", "framework/daybook/cdc/*.h", "Kafka's partitions are not ours, and are signed 32-bit numbers there"),
     ("getenv", "tests/system/random/service/*", "it is configured before any flag is parsed"),
     ("sleep", "tests/system/random/service/machine.cc", "it polls memory that another process writes"),
+    ("sys_path", "tests/start.py", "it finds the repository for the tests that CTest starts"),
+    ("sys_path", "tests/repo/lint/lint.py", "it can also be started by its path"),
+    ("sys_path", "tests/repo/lint/new_files.py", "it can also be started by its path"),
+    ("sys_path", "bench/queries/statement_load.py", "it runs in BOS's environment, and imports from BOS"),
+    ("sys_path", "tests/system/consolidation/applications/__main__.py", "it imports the migrations that it generates"),
+    ("sys_path", "tests/system/transfers/adapter.py", "it imports the messages that it generates"),
     *raw_log.ALLOWED,
 ]
 
@@ -258,6 +264,15 @@ def check_todo(source):
             yield source.line_at(m.start()), "todo", "do it, or return kUnimplemented and say what is not built"
 
 
+SYS_PATH_EDIT = re.compile(r"\bsys\.path(?:\.(?:insert|append|extend)\(|(?:\[.*?\])? *\+?=(?!=))")
+
+
+def check_sys_path(source):
+    if source.path.endswith(".py"):
+        for m in SYS_PATH_EDIT.finditer(source.text):
+            yield source.line_at(m.start()), "sys_path", "import by the full name, and start the file with python3 -m"
+
+
 EXAMPLE_WORDS = re.compile(r"beneficiar|(?<![a-z])bos(?![a-z])|EBPCLI", re.IGNORECASE)
 
 
@@ -299,6 +314,7 @@ def findings_in(source, list_of=read_list):
         yield from check(source)
     yield from check_internal_members(source)
     yield from check_using(source)
+    yield from check_sys_path(source)
     yield from raw_log.check(source)
     yield from check_example_words(source)
     yield from check_listed(source, list_of)

@@ -7,10 +7,8 @@ import tempfile
 import unittest
 from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import layers  # noqa: E402
-import lint  # noqa: E402
-from source import Source  # noqa: E402
+from tests.repo.lint import layers, lint
+from tests.repo.lint.source import Source
 
 STORE = "framework/daybook/store/memory/log.cc"
 
@@ -311,6 +309,11 @@ TEST(A, B) {}
         for use in ("core.raw_log(p);", "partition->store();"):
             self.assertEqual(rules(path, use), ["raw_log"])
         self.assertEqual(rules(path, "engine.store(); engine.log(p);"), [])
+
+    def test_python_files_do_not_edit_the_import_path(self):
+        for use in (".insert(0, root)", ".append(root)", "[0] = root", " += [root]"):
+            self.assertEqual(rules("tests/system/x.py", f"sys.path{use}\n"), ["sys_path"], use)
+        self.assertEqual(rules("tests/system/x.py", "print(sys.path[0] == root)\n"), [])
 
     def test_notes_to_oneself(self):
         self.assertEqual(rules(STORE, "// TO" + "DO: later\n"), ["todo"])

@@ -33,12 +33,13 @@ import sys
 import time
 from collections.abc import Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import lint
+if not __package__:  # started by its path, as editors and Git hooks do
+    sys.path[0] = str(pathlib.Path(__file__).resolve().parents[3])
+
 from stack import python
 from stack.base import Problem, say
 from tests import ROOT
+from tests.repo.lint import lint
 
 BUILD = ROOT / "build" / "clang"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "daybook-clang-tidy"
@@ -177,9 +178,10 @@ def check_cpp(paths: list[str], until: float) -> Iterator[str | None]:
 
 
 def base_of(path: str) -> str:
-    """Where the names of a file's imports begin: scripts import their neighbours, packages begin at the root."""
+    """Where the names of a file's imports begin: at the root for tests/ and for packages, else in its folder."""
     folder = (ROOT / path).parent
-    return str(ROOT if (folder / "__init__.py").is_file() or (folder / "__main__.py").is_file() else folder)
+    is_package = (folder / "__init__.py").is_file() or (folder / "__main__.py").is_file()
+    return str(ROOT if is_package or path.startswith("tests/") else folder)
 
 
 def check_python(paths: list[str]) -> Iterator[str]:

@@ -7,13 +7,11 @@ import contextlib
 import io
 import pathlib
 import shutil
-import sys
 import tempfile
 import unittest
 from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import new_files  # noqa: E402
+from tests.repo.lint import new_files
 
 needs_clang_tidy = unittest.skipUnless(shutil.which("clang-tidy-14"), "clang-tidy-14 is not installed")
 

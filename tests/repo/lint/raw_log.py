@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator
 
-from source import Source
+from tests.repo.lint.source import Source
 
 # Paths below framework/daybook/, each with the reason why it serves no erased values.
 CALLERS = {

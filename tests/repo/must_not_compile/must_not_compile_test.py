@@ -17,7 +17,6 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.needs import need_programs
 
 ARGS = None

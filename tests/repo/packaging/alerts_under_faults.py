@@ -17,13 +17,12 @@ from collections.abc import Iterator
 from typing import Any
 from unittest import mock
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from chart import need_helm, render
 from examples.accounts.demo.partner import Faults, Partner
-from pods import POD_DOMAIN, Pod, cluster_values, renew_certificate
 from stack import kafka, process, tls, web
 from stack.base import HOST, say, wait_until
 from tests.needs import need_programs
+from tests.repo.packaging.chart import need_helm, render
+from tests.repo.packaging.pods import POD_DOMAIN, Pod, cluster_values, renew_certificate
 from tests.system.cluster.network import Machine, Network, isolate
 from tests.system.service import run_program
 from tests.system.stack.monitoring import Prometheus, shortened
@@ -209,7 +208,7 @@ def main() -> None:
         kafka.archive()
         unshare = ["unshare", "--mount", "--propagation=private", *(["--map-root-user"] if os.geteuid() else [])]
         os.environ["DAYBOOK_UNSHARED_PID"] = str(os.getpid())
-        os.execvp("unshare", [*unshare, sys.executable, *sys.argv])
+        os.execvp("unshare", [*unshare, sys.executable, *sys.orig_argv[1:]])
     with contextlib.ExitStack() as cleanup:
         run = Run(options, cleanup)
         run.check_healthy_cluster()

@@ -4,17 +4,16 @@ import json
 import pathlib
 import re
 import shutil
-import sys
 import tempfile
 import unittest
 from typing import Any
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from chart import CHART, CONTINUOUS, NAMESPACE, RELEASE, REPOSITORY, SINGLE, from_yaml, need_helm, render
 from stack import kubernetes
 from stack.base import Problem
 from tests import ROOT
 from tests.needs import need_programs
+from tests.repo.packaging.chart import (CHART, CONTINUOUS, NAMESPACE, RELEASE, REPOSITORY, SINGLE, from_yaml,
+                                        need_helm, render)
 from tests.system.service import run_program, wait_for
 
 CORE = f"/api/v1/namespaces/{NAMESPACE}"

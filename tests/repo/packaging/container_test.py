@@ -14,7 +14,6 @@ import tempfile
 import unittest
 from typing import Any
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
 from tests.needs import need_debian_libraries
 

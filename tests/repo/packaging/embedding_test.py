@@ -13,7 +13,6 @@ import tempfile
 import threading
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import python
 from stack.base import wait_until
 from tests import ROOT

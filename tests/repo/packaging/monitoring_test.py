@@ -8,7 +8,6 @@ import subprocess
 import sys
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
 from tests.needs import need_programs
 

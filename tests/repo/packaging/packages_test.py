@@ -18,7 +18,6 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import HOST, free_ports
 from tests.needs import need_debian_libraries
 from tests.system.service import wait_for

@@ -15,9 +15,9 @@ import tempfile
 import uuid
 from typing import Any
 
-from chart import NAMESPACE, RELEASE
 from stack import process, tls, web
 from stack.base import HOST, free_ports
+from tests.repo.packaging.chart import NAMESPACE, RELEASE
 from tests.system.service import run_program
 
 POD_DOMAIN = f"{RELEASE}-pods.{NAMESPACE}.svc.cluster.local"

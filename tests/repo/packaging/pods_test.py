@@ -16,15 +16,14 @@ import unittest
 import uuid
 from typing import Any
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from chart import CONTINUOUS, REPOSITORY, need_helm, render
 from examples.accounts.demo.partner import Partner
-from pods import Pod, cluster_values, renew_certificate
 from stack import process
 from stack.base import HOST
 from stack.kafka import Broker
 from tests.data_fault import data_fault
 from tests.needs import need_programs
+from tests.repo.packaging.chart import CONTINUOUS, REPOSITORY, need_helm, render
+from tests.repo.packaging.pods import Pod, cluster_values, renew_certificate
 from tests.system.service import run_program, wait_for
 
 CALLERS = 4

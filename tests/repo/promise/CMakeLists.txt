@@ -1,6 +1,6 @@
 # What a release offers stays: docs/reference/compatibility.md. recorded/ and kept/ have what it was.
 function(promise_test label name)
-  add_test(NAME promise.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN})
+  add_test(NAME promise.${name} COMMAND ${daybook_python} tests.repo.promise.${name} ${ARGN})
   set_tests_properties(promise.${name} PROPERTIES TIMEOUT 300 LABELS ${label} SKIP_RETURN_CODE 77)
 endfunction()
 
@@ -8,11 +8,11 @@ endfunction()
 # lack of a library, the test is reported as skipped.
 function(promise_integration_test name script program)
   if(TARGET ${program})
-    set(command ${script}.py $<TARGET_FILE:${program}>)
+    set(command ${script} $<TARGET_FILE:${program}>)
   else()
-    set(command skipping.py "This build lacks ${program}.")
+    set(command skipping "This build lacks ${program}.")
   endif()
-  add_test(NAME promise.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${command})
+  add_test(NAME promise.${name} COMMAND ${daybook_python} tests.repo.promise.${command})
   set_tests_properties(promise.${name} PROPERTIES TIMEOUT 300 LABELS stack SKIP_RETURN_CODE 77)
 endfunction()
 

@@ -10,7 +10,7 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 
-from declarations import Entry
+from tests.repo.promise.declarations import Entry
 
 # Marks that may go, because callers do not depend on them.
 LOOSENED = {"explicit", "pure", "abstract", "final", "noexcept", "deprecated", "nodiscard"}

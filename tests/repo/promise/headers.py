@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Compares today's installed headers with recorded/headers.ndjson, which has every public declaration of every release.
 
 In that file, a line with a string names a header, and the lines with objects after it are its declarations. Each
@@ -17,14 +16,9 @@ import re
 import shutil
 import sys
 
-import compatible
-import corrections
-import declarations
-import skipping
-from declarations import Entry
-
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
+from tests.repo.promise import compatible, corrections, declarations, skipping
+from tests.repo.promise.declarations import Entry
 
 INCLUDE = ROOT / "framework"
 PROTOS = ROOT / "proto"

@@ -9,12 +9,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import compatible  # noqa: E402
-import corrections  # noqa: E402
-import declarations  # noqa: E402
-import headers  # noqa: E402
-import skipping  # noqa: E402
+from tests.repo.promise import compatible, corrections, declarations, headers, skipping
 
 OLD = """#include "daybook/b.h"
 #define DAYBOOK_TWICE(x) (2 * (x))

@@ -8,15 +8,13 @@ Run by ctest; by hand: kept_accounts_test.py ACCOUNTS DAYBOOK
 
 import contextlib
 import json
-import pathlib
 import sys
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kept
 from examples.accounts.demo.partner import Faults
-from keyed_partner import KeyedPartner
 from tests.data_fault import data_fault
+from tests.repo.promise import kept
+from tests.repo.promise.keyed_partner import KeyedPartner
 from tests.system.service import Service
 
 ACCOUNTS = DAYBOOK = ""

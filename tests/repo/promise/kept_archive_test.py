@@ -4,15 +4,13 @@ Run by ctest; by hand: kept_archive_test.py ARCHIVE
 """
 
 import json
-import pathlib
 import sys
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kept
-from archive_source import ACCOUNT, TOPICS, event, produce
 from stack import python, records
 from tests.data_fault import data_fault
+from tests.repo.promise import kept
+from tests.repo.promise.archive_source import ACCOUNT, TOPICS, event, produce
 from tests.system.service import Service, verify
 
 ARCHIVE = ""

@@ -12,10 +12,9 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kept
 from stack import python, records
 from tests.data_fault import data_fault
+from tests.repo.promise import kept
 from tests.system.service import Service
 
 BENEFICIARY = ""

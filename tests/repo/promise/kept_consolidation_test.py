@@ -11,10 +11,9 @@ import sys
 import unittest
 from unittest import mock
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kept
 from stack.postgres import Postgres
 from tests.data_fault import data_fault
+from tests.repo.promise import kept
 from tests.system.consolidation.apply import case
 
 KEY_MAP = "SELECT * FROM daybook_tables.key_map k WHERE k::text !~ 'staging'"  # that table is truncated

@@ -4,15 +4,13 @@ Run by ctest; by hand: kept_lake_test.py ACCOUNTS TABLES
 """
 
 import json
-import pathlib
 import sys
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kept
-from lake_source import CapturedSource, LakeSource
 from stack import lake, python
 from tests.data_fault import data_fault
+from tests.repo.promise import kept
+from tests.repo.promise.lake_source import CapturedSource, LakeSource
 
 ACCOUNTS = TABLES = ""
 HOLDERS = ("Aldous", "Brenna", "Corwin", "Delphine", "Evander")

@@ -10,11 +10,9 @@ import pathlib
 import sys
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kept
-import skipping
 from stack import mongo
 from tests.data_fault import data_fault
+from tests.repo.promise import kept, skipping
 
 try:
     mongo.mongod()

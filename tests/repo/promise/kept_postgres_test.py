@@ -3,15 +3,12 @@
 Run by ctest; by hand: kept_postgres_test.py WALLETS   exits with 77 if there is no PostgreSQL
 """
 
-import pathlib
 import sys
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kept
-import skipping
 from stack.postgres import why_missing
 from tests.data_fault import data_fault
+from tests.repo.promise import kept, skipping
 from tests.system.postgres.wallets import Wallets, running_postgres
 
 WALLETS = ""

@@ -7,19 +7,17 @@ Run by ctest; by hand: kept_stack_test.py COMMAND GATEWAY QUERY
 """
 
 import json
-import pathlib
 import subprocess
 import sys
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kept
 from stack import python, records
 from stack.base import wait_until
 from stack.daybook import Service as Daybook
 from stack.kafka import Broker, Options
 from tests import ROOT
 from tests.data_fault import data_fault
+from tests.repo.promise import kept
 from tests.system.service import Service
 
 COMMAND = GATEWAY = QUERY = ""

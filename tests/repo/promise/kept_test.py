@@ -4,17 +4,15 @@ Run by ctest; by hand: kept_test.py BENEFICIARY SWITCH DAYBOOK
 """
 
 import json
-import pathlib
 import shutil
 import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kept
 from stack.base import wait_until
 from tests import FIXTURES
 from tests.data_fault import data_fault
+from tests.repo.promise import kept
 from tests.system.service import Service, verify
 from tests.system.switch_process import SwitchProcess
 from tests.system.upstream import Upstream

@@ -6,14 +6,11 @@ Run by ctest; by hand: kept_transfers_test.py TRANSFERS DAYBOOK
 """
 
 import json
-import pathlib
 import sys
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kept
-import participants
 from tests.data_fault import data_fault
+from tests.repo.promise import kept, participants
 from tests.system.service import Service
 
 TRANSFERS = DAYBOOK = ""

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The Python packages' public names, signatures and command lines: recorded/packages.txt, with lines NAME = VALUE.
 
 A name is public if the package itself exports it. Third-party modules are replaced by placeholders, so nothing has to
@@ -23,11 +22,8 @@ from collections.abc import Iterator
 from typing import Any
 from unittest import mock
 
-import corrections
-import surface
-
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
+from tests.repo.promise import corrections, surface
 
 RECORDED = pathlib.Path(__file__).parent / "recorded" / "packages.txt"
 PACKAGES = {"daybook": ROOT / "framework/python", "daybook_lake": ROOT / "examples/lake"}

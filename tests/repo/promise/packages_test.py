@@ -9,8 +9,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-import packages
-import surface
+from tests.repo.promise import packages, surface
 
 FOLLOW = "daybook/_subscription.py"
 LAKE = "daybook_lake/settings.py"

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import pathlib
-import sys
 import tempfile
 from collections.abc import Iterator, Sequence
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.daybook import Service
 from stack.kafka import Broker
 from tests.system.upstream import Upstream

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Records what a release offers in recorded/. Refuses if it breaks what earlier releases recorded.
 
 usage: record.py BUILD-FOLDER   the folder of a complete build
@@ -9,12 +8,7 @@ from __future__ import annotations
 import pathlib
 import sys
 
-import corrections
-import headers
-import packages
-import routes
-import surface
-import topics
+from tests.repo.promise import corrections, headers, packages, routes, surface, topics
 
 PROGRAMS = (
     "examples/beneficiary/beneficiary", "examples/beneficiary/beneficiary-command",

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The HTTP routes of every program, on its API and its admin address: recorded/routes.txt, a line each.
 
 A running program is asked for each path with OPTIONS. It responds with 405 and the path's methods, and executes
@@ -14,13 +13,9 @@ import re
 import sys
 from collections.abc import Container, Iterable, Iterator
 
-import corrections
-import programs
-import skipping
-
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import web
 from tests import ROOT
+from tests.repo.promise import corrections, programs, skipping
 
 RECORDED = pathlib.Path(__file__).parent / "recorded" / "routes.txt"
 PATH = re.compile(r'"(/[\w{}./:-]*)"')

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What people type and programs call: settings, subcommands, OpenAPI, gRPC, topics, error reasons, CMake components.
 
 usage: surface.py CMAKE-PACKAGE CONTRACTS PROGRAM…   compares today's with recorded/, except for the integrations
@@ -17,13 +16,10 @@ import subprocess
 import sys
 from collections.abc import Container, Iterable, Iterator
 
-import corrections
-import programs
-from contract import Comparison, Finding, without_prose
-
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import web
 from tests import ROOT
+from tests.repo.promise import corrections, programs
+from tests.repo.promise.contract import Comparison, Finding, without_prose
 
 RECORDED = pathlib.Path(__file__).parent / "recorded"
 OPENAPI = ROOT / "examples" / "beneficiary" / "api" / "openapi.json"

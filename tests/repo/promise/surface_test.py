@@ -5,18 +5,13 @@ Run by ctest; by hand: surface_test.py
 
 import copy
 import json
-import pathlib
 import re
-import sys
 import unittest
 from unittest import mock
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import corrections  # noqa: E402
-import routes  # noqa: E402
-import surface  # noqa: E402
-from contract import Comparison, without_prose  # noqa: E402
-from surface import contracts, settings  # noqa: E402
+from tests.repo.promise import corrections, routes, surface
+from tests.repo.promise.contract import Comparison, without_prose
+from tests.repo.promise.surface import contracts, settings
 
 HELP = """tool: Does things.
 

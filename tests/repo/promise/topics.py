@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The topics that the examples create on a broker, with their partitions and settings: recorded/topics.txt.
 
 Beneficiary's public topics are in recorded/contracts.txt, which needs no broker.
@@ -12,14 +11,9 @@ import pathlib
 import subprocess
 import sys
 
-import corrections
-import programs
-import skipping
-import surface
-
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import python, records
 from stack.base import wait_until
+from tests.repo.promise import corrections, programs, skipping, surface
 
 HERE = pathlib.Path(__file__).resolve().parent
 RECORDED = HERE / "recorded" / "topics.txt"

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The service's REST and gRPC APIs, as restricted callers see them: api_test.py BINARY"""
 
 import concurrent.futures
@@ -9,7 +8,6 @@ import tempfile
 import unittest
 import uuid
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from examples.accounts.demo.client import Client
 from examples.accounts.demo.deployment import Deployment, enter_environment
 from tests.data_fault import data_fault

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """An erased holder is on no route, in no call and in no file, also after a restore.
 
     erasure_test.py ACCOUNTS DAYBOOK [ErasureTest | TopicsTest]
@@ -14,7 +13,6 @@ import tempfile
 import unittest
 import uuid
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from examples.accounts.demo.partner import Partner
 from stack.base import wait_until
 from stack.kafka import Broker

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Accounts go through validation and sagas while the service and the legacy applications are killed.
 
 The partner is slow, down or refusing. Each of its steps must take effect once or be compensated, and the legacy
@@ -11,11 +10,9 @@ import concurrent.futures
 import pathlib
 import random
 import re
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from examples.accounts.demo.client import Client
 from examples.accounts.demo.deployment import TIMEOUT_S, Deployment, enter_environment
 from examples.accounts.demo.partner import Faults

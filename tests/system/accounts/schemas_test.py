@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A program without the log is refused if it would misread the events of the programs that write it.
 
     schemas_test.py ACCOUNTS [CommandSideTest | KafkaTest]
@@ -13,7 +12,6 @@ import tempfile
 import unittest
 import uuid
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import wait_until
 from stack.kafka import Broker
 from tests.system.service import Service

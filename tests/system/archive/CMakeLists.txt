@@ -2,7 +2,7 @@
 if(NOT TARGET daybook-archive)
   return()
 endif()
-add_test(NAME archive.system COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/run.py
+add_test(NAME archive.system COMMAND ${daybook_python} tests.system.archive
                                      $<TARGET_FILE:daybook-archive> $<TARGET_FILE:daybook_tool>)
 set(tests archive.system)
 if(TARGET daybook-mongo)

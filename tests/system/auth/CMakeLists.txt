@@ -9,7 +9,7 @@ target_link_libraries(school PRIVATE daybook_warnings daybook::auth daybook::era
                       daybook::topics school_proto)
 daybook_test_code(school)
 
-set(run Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/run.py $<TARGET_FILE:school> $<TARGET_FILE:daybook_tool>
+set(run ${daybook_python} tests.system.auth $<TARGET_FILE:school> $<TARGET_FILE:daybook_tool>
         $<TARGET_FILE:accounts>)
 add_test(NAME auth.routes COMMAND ${run} routes_test.SingleInstanceTest routes_test.QueryServiceTest)
 add_test(NAME auth.tokens COMMAND ${run} tokens_test issuers_test verdicts_test)

@@ -3,6 +3,6 @@ if(NOT TARGET transfers OR NOT TARGET accounts)
   return()
 endif()
 add_test(NAME backups.system
-         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/run.py --tool=$<TARGET_FILE:daybook_tool>
+         COMMAND ${daybook_python} tests.system.backups --tool=$<TARGET_FILE:daybook_tool>
                  --transfers=$<TARGET_FILE:transfers> --accounts=$<TARGET_FILE:accounts>)
 set_tests_properties(backups.system PROPERTIES TIMEOUT 900 LABELS "system;slow;costly")

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """./dev bench queries, without the systems it measures: a difference in a byte is found, its client counts what goes
 wrong, and what it prints says what was measured.
 
@@ -16,7 +15,6 @@ import types
 import unittest
 import xml.etree.ElementTree
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from bench.harness import page
 from bench.queries import data, measure, report, sides
 from stack.base import Problem

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`daybook dead-letters` on the command service and on the gateway, with a real broker between them.
 
     dead_letters_test.py BENEFICIARY_COMMAND BENEFICIARY_GATEWAY DAYBOOK
@@ -12,11 +11,11 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kill_test
 from stack import python, records
 from stack.kafka import Broker, Options
 from tests.system.service import run_program
+
+from . import kill_test
 
 COMMANDS = "beneficiary.client.commands.v1"
 TABLE = "bos-uk.public.core_bank"

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """beneficiary-command on a real broker, killed with -9 under load: commands decided once, events published once.
 
 usage: kill_test.py BINARY [--kills N] [--broker-kills N] [--commands N] [--per-second N] [--seed N]
@@ -15,7 +14,6 @@ import tempfile
 import threading
 import time
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import python, records
 from stack.base import Problem, wait_until
 from stack.kafka import Broker, Options

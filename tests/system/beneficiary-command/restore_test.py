@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """beneficiary-command is restored from a backup that was made under load, and later loses its whole directory.
 
 usage: restore_test.py COMMAND QUERY DAYBOOK APP [--commands N] [--per-second N] [--seed N]
@@ -20,15 +19,14 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import kill_test
-
 from stack import python, records
 from stack.base import free_ports
 from stack.kafka import Broker, Options
 from tests import ROOT
 from tests.data_fault import data_fault
 from tests.system.service import Service, run_program
+
+from . import kill_test
 
 ARGUMENTS = argparse.Namespace()
 CREATE = "/v1/clients/EBPCLI999999/beneficiaries"

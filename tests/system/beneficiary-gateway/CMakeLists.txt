@@ -15,7 +15,7 @@ if(TARGET beneficiary AND NOT DAYBOOK_SANITIZE MATCHES "thread")
 endif()
 if(TARGET beneficiary-gateway AND TARGET daybook_tool AND NOT DAYBOOK_SANITIZE)
   add_test(NAME PruneMissingTest.ARowIsShownAndForgottenOnlyOnDemand
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/prune_missing_test.py
+           COMMAND ${daybook_python} tests.system.beneficiary-gateway.prune_missing_test
                    $<TARGET_FILE:beneficiary-gateway> $<TARGET_FILE:daybook_tool>)
   set_tests_properties(PruneMissingTest.ARowIsShownAndForgottenOnlyOnDemand PROPERTIES
                        TIMEOUT 300 LABELS stack RESOURCE_LOCK kafka COST 1000)
@@ -23,7 +23,7 @@ endif()
 # The same rule for each process that takes records from a broker.
 if(TARGET beneficiary-gateway AND TARGET beneficiary-command AND TARGET beneficiary-query)
   add_test(NAME ProcessTest.ADirectoryWithoutDataIsNamedOrRefused
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/data_directory_test.py
+           COMMAND ${daybook_python} tests.system.beneficiary-gateway.data_directory_test
                    $<TARGET_FILE:beneficiary-gateway> $<TARGET_FILE:beneficiary-command>
                    $<TARGET_FILE:beneficiary-query>)
   set_tests_properties(ProcessTest.ADirectoryWithoutDataIsNamedOrRefused PROPERTIES

@@ -1,10 +1,10 @@
-#!/usr/bin/env python3
 """`daybook prune-missing` on a gateway that reads two snapshots from a real broker. The second one lacks a row, and
 repairs a transaction whose END never came.
 
     prune_missing_test.py BENEFICIARY_GATEWAY DAYBOOK
 """
 
+import importlib
 import json
 import os
 import pathlib
@@ -13,11 +13,11 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "beneficiary-command"))
-import kill_test
+
 from stack import python, records
 from stack.kafka import Broker, Options
+
+kill_test = importlib.import_module("tests.system.beneficiary-command.kill_test")
 
 GATEWAY = DAYBOOK = ""
 TABLE = "bos-uk.public.clients_client"

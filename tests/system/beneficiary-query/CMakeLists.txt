@@ -3,10 +3,10 @@ if(TARGET beneficiary-query AND TARGET beneficiary-command AND NOT DAYBOOK_SANIT
   add_executable(dump_tables dump_tables.cc)
   target_link_libraries(dump_tables PRIVATE daybook_warnings daybook::rocks)
   add_test(NAME query_service.kill
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/kill_test.py $<TARGET_FILE:beneficiary>
+           COMMAND ${daybook_python} tests.system.beneficiary-query.kill_test $<TARGET_FILE:beneficiary>
                    $<TARGET_FILE:beneficiary-command> $<TARGET_FILE:beneficiary-query> $<TARGET_FILE:dump_tables>)
   add_test(NAME query_service.writes
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/writes_test.py $<TARGET_FILE:beneficiary>
+           COMMAND ${daybook_python} tests.system.beneficiary-query.writes_test $<TARGET_FILE:beneficiary>
                    $<TARGET_FILE:beneficiary-command> $<TARGET_FILE:beneficiary-query>)
   set_tests_properties(query_service.kill query_service.writes
                        PROPERTIES TIMEOUT 300 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """beneficiary-query on a real broker, killed with -9 while it catches up and while changes come.
 
 A recorded set of BOS is ingested by the one process; its log goes to the topics through beneficiary-command; two
@@ -23,7 +22,6 @@ import tempfile
 import threading
 import time
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import python, records
 from stack.daybook import Service as Daybook
 from stack.kafka import Broker

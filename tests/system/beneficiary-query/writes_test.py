@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Writes through beneficiary-query get the answers of the single process, and survive the command service's death.
 
     writes_test.py BENEFICIARY BENEFICIARY_COMMAND BENEFICIARY_QUERY [--seed N]
@@ -19,7 +18,6 @@ import tempfile
 import threading
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import wait_until
 from stack.daybook import Service as Component
 from stack.kafka_cluster import Cluster

@@ -2,17 +2,17 @@
 # browser.
 if(TARGET beneficiary-switch)
   add_test(NAME SwitchProcessTest.ModesFallbackComparisonAndEnd
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/process_test.py $<TARGET_FILE:beneficiary-switch>)
+           COMMAND ${daybook_python} tests.system.beneficiary-switch.process_test $<TARGET_FILE:beneficiary-switch>)
   add_test(NAME SwitchProcessTest.RealSidesPassThroughByteForByte
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/real_sides_test.py
+           COMMAND ${daybook_python} tests.system.beneficiary-switch.real_sides_test
                    $<TARGET_FILE:beneficiary-switch> $<TARGET_FILE:beneficiary>)
   add_test(NAME SwitchProcessTest.TellsWhenWritesFail
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/write_health_test.py
+           COMMAND ${daybook_python} tests.system.beneficiary-switch.write_health_test
                    $<TARGET_FILE:beneficiary-switch> $<TARGET_FILE:beneficiary>)
   add_test(NAME SwitchProcessTest.SpeaksTlsToItsSidesAndToNoStranger
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tls_test.py $<TARGET_FILE:beneficiary-switch>)
+           COMMAND ${daybook_python} tests.system.beneficiary-switch.tls_test $<TARGET_FILE:beneficiary-switch>)
   add_test(NAME SwitchPageTest.LoadsShowsTheNumbersAndFlips
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py $<TARGET_FILE:beneficiary-switch>
+           COMMAND ${daybook_python} tests.system.beneficiary-switch.page_test $<TARGET_FILE:beneficiary-switch>
                    ${CMAKE_CURRENT_BINARY_DIR}/screenshots)
   set_tests_properties(SwitchProcessTest.ModesFallbackComparisonAndEnd
                        SwitchProcessTest.RealSidesPassThroughByteForByte
@@ -23,7 +23,7 @@ endif()
 # With the real BOS of stack/, in Python that no sanitizer sees.
 if(TARGET beneficiary-switch AND NOT DAYBOOK_SANITIZE)
   add_test(NAME SwitchLiveTest.BosDoesNotDifferFromItselfWhileItChanges
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/live_bos_test.py $<TARGET_FILE:beneficiary-switch>)
+           COMMAND ${daybook_python} tests.system.beneficiary-switch.live_bos_test $<TARGET_FILE:beneficiary-switch>)
   set_tests_properties(SwitchLiveTest.BosDoesNotDifferFromItselfWhileItChanges
                        PROPERTIES TIMEOUT 600 LABELS "system;slow;costly" RESOURCE_LOCK stack COST 1000)
 endif()

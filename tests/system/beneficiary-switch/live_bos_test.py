@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The switch in front of the real BOS, with BOS itself as both sides while it is being changed: what it passes on is
 BOS's answer byte for byte, and not one of the moving differences is taken for a real one. A second BOS that stands
 still is found out.
@@ -7,14 +6,12 @@ still is found out.
 """
 
 import os
-import pathlib
 import random
 import sys
 import tempfile
 import threading
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.bos import Bos
 from stack.postgres import Postgres
 from tests.data_fault import data_fault

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The operator's page in headless Chromium: it loads without errors, its numbers are those of the API, the flip works,
 and it fits a wide and a narrow screen, light and dark.
 
@@ -7,16 +6,15 @@ and it fits a wide and a narrow screen, light and dark.
 
 import json
 import os
-import pathlib
 import re
 import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import browser as chromium
 from tests.system.switch_process import SwitchProcess
 from tests.system.upstream import Upstream, once
+
+from . import browser as chromium
 
 BINARY = ""
 SCREENSHOTS = None

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The switch as its operator and its clients meet it: settings, modes over restarts and crashes, two services behind it
 that agree, differ, lag, fail and hang, and its end.
 
@@ -8,7 +7,6 @@ that agree, differ, lag, fail and hang, and its end.
 import http.client
 import json
 import os
-import pathlib
 import random
 import signal
 import subprocess
@@ -17,7 +15,6 @@ import tempfile
 import threading
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.system.switch_process import SwitchProcess
 from tests.system.upstream import Upstream, once
 

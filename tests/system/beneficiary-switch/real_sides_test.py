@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The switch in front of the real service: every odd request that was recorded of BOS gets the same bytes through the
 switch as without it, in every mode, and the comparison of the service with itself finds nothing.
 
@@ -10,12 +9,10 @@ import hashlib
 import http.client
 import json
 import os
-import pathlib
 import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import FIXTURES
 from tests.data_fault import data_fault
 from tests.system.service import Service

@@ -1,18 +1,15 @@
-#!/usr/bin/env python3
 """The switch speaks TLS to its sides, and to nobody who is not who he should be.
 
     tls_test.py SWITCH
 """
 
 import os
-import pathlib
 import socket
 import ssl
 import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.tls import Authority
 from tests.system.switch_process import SwitchProcess
 from tests.system.upstream import Upstream

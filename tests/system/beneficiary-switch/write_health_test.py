@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The switch tells when writes fail, when the writer is down, and when BOS refuses an acknowledged change: in its first
 sentence, its state, its log and its metrics. The switch and the writer are real, and BOS is a stand-in.
 
@@ -8,14 +7,12 @@ sentence, its state, its log and its metrics. The switch and the writer are real
 import http.server
 import json
 import os
-import pathlib
 import re
 import sys
 import tempfile
 import threading
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import free_ports, wait_until
 from stack.handler import QuietHandler
 from tests.system.service import Service

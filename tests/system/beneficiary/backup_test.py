@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A restored service has its dead letters, and refuses the ETags and tokens of the changes that it has lost.
 
     backup_test.py BENEFICIARY DAYBOOK
@@ -11,7 +10,6 @@ import tempfile
 import unittest
 from typing import Any
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.data_fault import data_fault
 from tests.system.service import Service, run_program
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Every command of `daybook` on an instance of a cluster.
 
     cluster_commands_test.py BENEFICIARY DAYBOOK
@@ -14,7 +13,6 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.kafka_cluster import Cluster
 from tests.system.parcels import commands
 from tests.system.service import Service

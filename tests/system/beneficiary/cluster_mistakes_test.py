@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """An operator forgets --cluster, deletes the journal, or gives it a retention. Following the advice loses nothing.
 
     cluster_mistakes_test.py BENEFICIARY
@@ -14,7 +13,6 @@ import tempfile
 import unittest
 import uuid
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import python, records, topics
 from stack.base import free_ports
 from stack.kafka_cluster import Cluster

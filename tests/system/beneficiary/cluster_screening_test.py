@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Three instances of the real program screen beneficiaries together. Again and again, kill -9 ends the one that has
 just asked the provider, while clients register more.
 
@@ -15,16 +14,13 @@ import base64
 import contextlib
 import http.client
 import json
-import pathlib
 import random
-import sys
 import tempfile
 import threading
 import time
 from collections.abc import Callable
 from typing import Any
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
 from tests.system.beneficiary.grpc_calls import field, grpc_status

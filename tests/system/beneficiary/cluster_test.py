@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Three instances of the real program share one log. Clients write to any of them, and read from another one.
 
     cluster_test.py BINARY
@@ -14,7 +13,6 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
 from tests.system.beneficiary.cluster_clients import Clients, beneficiaries, names

@@ -1,15 +1,12 @@
-#!/usr/bin/env python3
 """Who may erase which beneficiary through the API, directly and through a query service: erase_route_test.py BINARY"""
 
 import json
-import pathlib
 import socket
 import sys
 import tempfile
 import unittest
 import uuid
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.system.service import Service
 
 CLIENT = "EBPCLI000042"

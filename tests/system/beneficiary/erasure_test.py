@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A beneficiary whose erasure a restore has undone is on no route and on no topic.
 
     erasure_test.py BENEFICIARY RoutesTest
@@ -14,7 +13,6 @@ import tempfile
 import unittest
 import uuid
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import wait_until
 from stack.kafka import Broker
 from tests.data_fault import data_fault

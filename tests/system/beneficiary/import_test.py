@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The data of a service that ran alone moves into a cluster. Two instances then answer every request as it did. The
 backup of an instance continues in its cluster, and begins another one.
 
@@ -17,11 +16,9 @@ import tarfile
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
-from tests.repo.promise.kept import HERE as PROMISE
-from tests.repo.promise.kept import OUTCOME_RETENTION, lines_of
+from tests.repo.promise.kept import HERE as PROMISE, OUTCOME_RETENTION, lines_of
 from tests.system.service import Service, run_program
 
 BINARY = DAYBOOK = ""

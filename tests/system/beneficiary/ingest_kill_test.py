@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Kills the real binary with -9 while it ingests recorded changes, again and again, then lets it finish: everything
 it serves equals what an ingestion served that nobody disturbed, and ingesting once more adds no event. (Revisions may
 differ: rows of a snapshot belong to no transaction, and what was read of them when the gateway had to start again may
@@ -13,17 +12,14 @@ import glob
 import gzip
 import json
 import os
-import pathlib
 import random
 import re
 import signal
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import FIXTURES
 from tests.data_fault import data_fault
 from tests.system.service import Service, verify

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Calls of the real programs to other systems, which are small HTTP servers on loopback.
 
     outgoing_calls_test.py BINARY TOOL
@@ -21,7 +20,6 @@ from collections.abc import Callable
 from typing import Any
 from unittest import mock
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import wait_until
 from stack.handler import QuietHandler
 from tests.system.service import Service

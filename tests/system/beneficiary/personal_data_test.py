@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Personal values go through the whole process, well-formed and not, and none of them is on its log.
 
     personal_data_test.py BINARY
@@ -10,7 +9,6 @@ are none, bodies, paths, parameters, headers), it must not be in what the proces
 import gzip
 import json
 import os
-import pathlib
 import shutil
 import subprocess
 import sys
@@ -18,7 +16,6 @@ import tempfile
 import unittest
 import urllib.parse
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import FIXTURES
 from tests.system.collector import Collector
 from tests.system.service import Service, verify

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What a supervisor and a load balancer see during a start, a full disk and a shutdown.
 
     probes_test.py BENEFICIARY DAYBOOK
@@ -17,7 +16,6 @@ import tempfile
 import unittest
 import uuid
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import free_ports, wait_until
 from tests.system.service import Program, request, run_program, wait_for
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The process itself: settings, readiness, the operator's pages, one owner of a directory, its end.
 
     process_test.py BINARY
@@ -18,7 +17,6 @@ import unittest
 import urllib.error
 import urllib.request
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.tls import Authority
 from tests import FIXTURES
 from tests.system.service import Service, verify

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Each recorded set, ingested by the real binary: the definitive API equals what SQL computed, and the compatibility
 endpoint is BOS's own answer byte for byte, its errors and paging too.
 
@@ -9,12 +8,10 @@ import gzip
 import hashlib
 import json
 import os
-import pathlib
 import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import FIXTURES
 from tests.data_fault import data_fault
 from tests.system.service import Service

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Rubbish over REST, the gRPC port and the records file: named errors with the place, the service goes on, memory stays
 bounded. (gRPC requests with bad contents are in examples/beneficiary/api/tests/grpc_test.cc.)
 
@@ -9,14 +8,12 @@ import glob
 import gzip
 import json
 import os
-import pathlib
 import random
 import socket
 import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import FIXTURES
 from tests.system.service import Service, verify
 

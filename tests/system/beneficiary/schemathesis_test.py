@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Lets a property-based client loose on the real service: no 5xx, and no answer that openapi.json does not document.
 
     schemathesis_test.py BINARY VENV_DIR [--seed N] [--seconds 120]
@@ -17,7 +16,6 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import FIXTURES
 from tests.system.service import Service, verify
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Screening by the real program, which asks a small HTTP server: one that is down, slow, wrong, or answers twice.
 
     screening_test.py BINARY
@@ -6,7 +5,6 @@
 
 import json
 import os
-import pathlib
 import socket
 import subprocess
 import sys
@@ -14,7 +12,6 @@ import tempfile
 import unittest
 import uuid
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import wait_until
 from tests.system.beneficiary.screening_provider import Provider
 from tests.system.service import Service, verify

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """With --wait_for_data, the next process of a service is started before the last one ends, and takes over.
 
     takeover_test.py FOLDER-OF-THE-PROGRAMS
@@ -15,7 +14,6 @@ import threading
 import time
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import free_ports
 from tests.data_fault import data_fault
 from tests.system.service import Program, request, wait_for

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Traces and log lines of the real binary, as its operator meets them: a receiver gets the way of each request, one
 that does not answer delays nobody, and the log level is changed while the process runs.
 
@@ -7,12 +6,10 @@ that does not answer delays nobody, and the log level is changed while the proce
 
 import json
 import os
-import pathlib
 import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import trace_tree
 from stack.base import wait_until
 from tests.system.collector import Collector

@@ -9,13 +9,13 @@ if(TARGET daybook_cluster AND TARGET daybook_kafka AND NOT DAYBOOK_SANITIZE)
     target_include_directories(${program} PRIVATE ${PROJECT_SOURCE_DIR})
   endforeach()
   add_test(NAME cluster.take_over
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/take_over_test.py
+           COMMAND ${daybook_python} tests.system.cluster.take_over_test
                    $<TARGET_FILE:journal_instance> $<TARGET_FILE:journal_witness>)
   set_tests_properties(cluster.take_over PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
 
   if(TARGET beneficiary)
     add_test(NAME cluster.faults
-             COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/faults_test.py
+             COMMAND ${daybook_python} tests.system.cluster.faults_test
                      $<TARGET_FILE:beneficiary> $<TARGET_FILE:journal_witness>)
     set_tests_properties(cluster.faults PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000
                                                    SKIP_RETURN_CODE 77)
@@ -24,7 +24,7 @@ if(TARGET daybook_cluster AND TARGET daybook_kafka AND NOT DAYBOOK_SANITIZE)
     add_executable(beneficiary_intake commands_main.cc)
     target_link_libraries(beneficiary_intake PRIVATE daybook_warnings beneficiary::domain daybook::topics)
     add_test(NAME cluster.copies_move
-             COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/share_test.py
+             COMMAND ${daybook_python} tests.system.cluster.share_test
                      $<TARGET_FILE:beneficiary_intake> $<TARGET_FILE:journal_witness>)
     set_tests_properties(cluster.copies_move PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
   endif()
@@ -33,6 +33,6 @@ endif()
 if(TARGET beneficiary AND TARGET beneficiary-gateway AND TARGET beneficiary-command AND TARGET beneficiary-query
    AND NOT DAYBOOK_SANITIZE)
   add_test(NAME cluster.locked_down
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/locked_down_test.py $<TARGET_FILE_DIR:beneficiary>)
+           COMMAND ${daybook_python} tests.system.cluster.locked_down_test $<TARGET_FILE_DIR:beneficiary>)
   set_tests_properties(cluster.locked_down PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
 endif()

@@ -13,8 +13,8 @@ import tempfile
 from collections.abc import Iterator
 from typing import Any
 
-from network import Machine, Network
 from stack.kafka_cluster import Cluster
+from tests.system.cluster.network import Machine, Network
 from tests.system.service import Service
 
 PARTITIONS = 4

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Instances of the real service take writes while networks are cut, instances freeze and brokers die.
 
     faults_test.py BENEFICIARY WITNESS [--rounds N] [--seed N] [--fault NAME] [--link-seeds N]
@@ -27,13 +26,12 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import network
-from deployment import PEER_PORT, Deployment, Instance
 from stack import kafka
 from stack.base import wait_until
 from tests.data_fault import data_fault
 from tests.system.beneficiary.cluster_clients import RetryingClients, beneficiaries
+from tests.system.cluster import network
+from tests.system.cluster.deployment import PEER_PORT, Deployment, Instance
 
 FAULTS = ("cut_from_brokers", "cut_from_peers", "cut_from_both", "freeze", "kill_broker")
 LINK_FAULTS = ("cut_one_broker", "cut_one_peer", "cut_incoming", "cut_outgoing", "cut_all_peers")

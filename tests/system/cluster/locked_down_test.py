@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Every program on a broker with ACLs. They have the rights that the manual lists, and may not create topics.
 
     locked_down_test.py FOLDER_OF_THE_PROGRAMS
@@ -16,7 +15,6 @@ import unittest
 import uuid
 from collections.abc import Callable
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import wait_until
 from stack.kafka import SASL_USER
 from tests.system.cluster.locked_broker import LockedBroker, rights_in_manual

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Instances that keep only some copies (--copies=2) take commands while they grow to six and shrink to three.
 
     share_test.py INTAKE WITNESS [--seed N]
@@ -15,7 +14,6 @@ import json
 import pathlib
 import random
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -23,7 +21,6 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import free_ports
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault

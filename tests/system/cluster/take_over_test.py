@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Instances that share a journal on three brokers take over from each other under load, while all of it fails in turn.
 
 usage: take_over_test.py INSTANCE WITNESS [--rounds N] [--seed N] [--bug NAME]
@@ -21,7 +20,6 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import wait_until
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault, print_crash

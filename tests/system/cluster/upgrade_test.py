@@ -14,7 +14,6 @@ import tempfile
 import threading
 import uuid
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from examples.accounts.demo.partner import Partner
 from stack import process, web
 from stack.base import HOST, free_ports, say

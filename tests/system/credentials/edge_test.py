@@ -1,19 +1,15 @@
-#!/usr/bin/env python3
 """The REST and gRPC servers follow their TLS files.
 
 usage: edge_test.py ACCOUNTS
 """
 
 from __future__ import annotations
-
-import pathlib
 import socket
 import ssl
 import sys
 import time
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.tls import Authority
 from tests.system.credentials.fixture import DAY, CredentialsTest, Files, issue, trusting, wait_failing
 from tests.system.service import wait_for

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A cluster renews its certificates, tokens and passwords on a real broker.
 
 An instance that publishes events has every kind of client: admin, producer, transactional, consumer and group member.
@@ -9,14 +8,12 @@ usage: kafka_test.py ACCOUNTS
 from __future__ import annotations
 
 import json
-import pathlib
 import shutil
 import sys
 import time
 import unittest
 import uuid
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.kafka import SASL_PASSWORD, SASL_USER, Broker, Options
 from stack.tls import Authority
 from tests.system.credentials import issuer

@@ -16,7 +16,7 @@ add_executable(sst_dump sst_dump_main.cc)
 target_link_libraries(sst_dump PRIVATE daybook_warnings ${daybook_rocksdb})
 daybook_test_code(sst_dump)
 
-set(run ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run.py $<TARGET_FILE:club_1> $<TARGET_FILE:club_2>
+set(run ${daybook_python} tests.system.deployments $<TARGET_FILE:club_1> $<TARGET_FILE:club_2>
         $<TARGET_FILE:daybook_tool>)
 add_test(NAME deployments.without_kafka COMMAND ${run} WithoutKafkaTest)
 set_tests_properties(deployments.without_kafka PROPERTIES TIMEOUT 600 LABELS system)

@@ -4,19 +4,19 @@ if(TARGET daybook_tool AND TARGET daybook_app_test_proto)
   target_link_libraries(parcels PRIVATE daybook_warnings daybook::app daybook_app_test_proto)
   daybook_test_code(parcels)
   add_test(NAME ReadModelsTest.AreRepairedAndReplacedWhileTheServiceRuns
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/models_test.py $<TARGET_FILE:parcels>
+           COMMAND ${daybook_python} tests.system.parcels.models_test $<TARGET_FILE:parcels>
                    $<TARGET_FILE:daybook_tool>)
   add_test(NAME BackupTest.OfAServiceUnderLoadHasEveryCommandBeforeItAndNoneAfterIt
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/backup_test.py $<TARGET_FILE:parcels>
+           COMMAND ${daybook_python} tests.system.parcels.backup_test $<TARGET_FILE:parcels>
                    $<TARGET_FILE:daybook_tool>)
   add_test(NAME LookTest.IntoAServiceThatRunsAndOneThatWasKilled
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/look_test.py $<TARGET_FILE:parcels>
+           COMMAND ${daybook_python} tests.system.parcels.look_test $<TARGET_FILE:parcels>
                    $<TARGET_FILE:daybook_tool>)
   add_test(NAME CommandsTest.EachWorksOnEveryKindOfDataOrSaysWhatHelps
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py $<TARGET_FILE:parcels>
+           COMMAND ${daybook_python} tests.system.parcels.commands_test $<TARGET_FILE:parcels>
                    $<TARGET_FILE:daybook_tool>)
   add_test(NAME BackupTest.OfALogThatLostChangesIsRefusedAndBackupsStayUnchanged
-           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/history_test.py $<TARGET_FILE:parcels>
+           COMMAND ${daybook_python} tests.system.parcels.history_test $<TARGET_FILE:parcels>
                    $<TARGET_FILE:daybook_tool>)
   set_tests_properties(ReadModelsTest.AreRepairedAndReplacedWhileTheServiceRuns
                        LookTest.IntoAServiceThatRunsAndOneThatWasKilled

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """`daybook backup` of a service that takes as many writes as it can, and what `daybook restore` makes of it.
 
     backup_test.py PARCELS DAYBOOK
@@ -9,13 +8,10 @@ import contextlib
 import http.client
 import json
 import os
-import pathlib
 import subprocess
-import sys
 import threading
 import time
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.data_fault import data_fault
 from tests.system.parcels import case
 

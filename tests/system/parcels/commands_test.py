@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Every command of `daybook` on a stopped, a running and a damaged service.
 
     commands_test.py PARCELS DAYBOOK
@@ -8,9 +7,7 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests import ROOT
 from tests.system.parcels import case, commands
 

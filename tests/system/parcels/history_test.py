@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Backups, restores and checks of a running service whose log was rolled back or lost.
 
     history_test.py PARCELS DAYBOOK
@@ -7,11 +6,9 @@
 import json
 import pathlib
 import shutil
-import sys
 import urllib.request
 import uuid
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.system.parcels import case
 from tests.system.service import run_program
 

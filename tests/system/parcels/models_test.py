@@ -1,16 +1,12 @@
-#!/usr/bin/env python3
 """`daybook models` on a running service: an event that cannot be applied, and a new version of a read model.
 
     models_test.py PARCELS DAYBOOK
 """
 
 import json
-import pathlib
-import sys
 import time
 import urllib.request
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from tests.system.parcels import case
 
 

@@ -5,11 +5,11 @@ add_executable(wallets wallets.cc)
 target_link_libraries(wallets PRIVATE wallets_proto daybook::erasure daybook::postgres daybook::topics daybook_warnings)
 
 add_test(NAME postgres.models
-         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/models_test.py $<TARGET_FILE:wallets>)
+         COMMAND ${daybook_python} tests.system.postgres.models_test $<TARGET_FILE:wallets>)
 add_test(NAME postgres.readers
-         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readers_test.py $<TARGET_FILE:wallets>)
+         COMMAND ${daybook_python} tests.system.postgres.readers_test $<TARGET_FILE:wallets>)
 add_test(NAME postgres.leaders
-         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/leaders_test.py $<TARGET_FILE:wallets>)
+         COMMAND ${daybook_python} tests.system.postgres.leaders_test $<TARGET_FILE:wallets>)
 set_tests_properties(postgres.models postgres.readers PROPERTIES TIMEOUT 600 LABELS system)
 set_tests_properties(postgres.leaders PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
 set_tests_properties(postgres.models postgres.readers postgres.leaders PROPERTIES SKIP_RETURN_CODE 77)

@@ -1,15 +1,12 @@
-#!/usr/bin/env python3
 """Leaders lose a read model in PostgreSQL, or their link to the server, or change their fold.
 
 Usage: leaders_test.py WALLETS
 """
 
 import contextlib
-import pathlib
 import struct
 import sys
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import scratch_folder
 from stack.kafka_cluster import Cluster
 from tests.system.postgres.wallets import WRITERS, Wallets, running_postgres

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Read models in a real PostgreSQL, as callers and operators see them. Usage: models_test.py WALLETS [TEST…]"""
 
 import concurrent.futures
@@ -11,7 +10,6 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import pgbouncer
 from stack.base import free_ports, scratch_folder
 from stack.postgres import BINARIES, Postgres

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The rules that every kind of reader of the log shares. Usage: readers_test.py WALLETS [TEST…]"""
 
 import concurrent.futures
@@ -9,7 +8,6 @@ import tempfile
 import unittest
 from typing import Any
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import scratch_folder
 from tests.data_fault import data_fault
 from tests.system.postgres.wallets import Wallets, running_postgres

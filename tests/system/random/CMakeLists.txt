@@ -1,5 +1,5 @@
 # The random test: docs/internals/design/random-test.md. Every new feature joins it.
-# This folder has no __init__.py, which would hide Python's module random from the scripts in tests/system.
+# This folder has no __init__.py, which would hide Python's module random from tests/system/send_commands.py.
 if(NOT TARGET sst_dump OR NOT TARGET daybook_auth OR NOT TARGET daybook_postgres)
   return()
 endif()

@@ -3,7 +3,7 @@
 # longest way through all tests, so they begin first (COST).
 if(NOT DAYBOOK_SANITIZE)
   foreach(name kafka stack bos write_back failures demo trace_tree)
-    add_test(NAME stack.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+    add_test(NAME stack.${name} COMMAND ${daybook_python} tests.system.stack.${name}_test)
   endforeach()
   set_tests_properties(stack.kafka stack.stack PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
   # PostgreSQL and BOS, without Kafka.
@@ -16,11 +16,11 @@ endif()
 # With the real binary: a process as a component; all the way from BOS to the API.
 if(TARGET beneficiary AND NOT DAYBOOK_SANITIZE)
   foreach(name service ingest)
-    add_test(NAME stack.${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
+    add_test(NAME stack.${name} COMMAND ${daybook_python} tests.system.stack.${name}_test
                                         $<TARGET_FILE:beneficiary>)
   endforeach()
   add_test(NAME stack.write_back_live
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/write_back_live_test.py $<TARGET_FILE:beneficiary>
+           COMMAND ${daybook_python} tests.system.stack.write_back_live_test $<TARGET_FILE:beneficiary>
                    $<TARGET_FILE:daybook_tool> $<TARGET_FILE:beneficiary-gateway> $<TARGET_FILE:beneficiary-command>
                    $<TARGET_FILE:beneficiary-query>)
   set_tests_properties(stack.service PROPERTIES TIMEOUT 600 LABELS system)
@@ -28,20 +28,20 @@ if(TARGET beneficiary AND NOT DAYBOOK_SANITIZE)
                        PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
 endif()
 if(TARGET beneficiary AND TARGET beneficiary-switch AND NOT DAYBOOK_SANITIZE)
-  add_test(NAME stack.move_writes_live COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/move_writes_live_test.py
+  add_test(NAME stack.move_writes_live COMMAND ${daybook_python} tests.system.stack.move_writes_live_test
                                                $<TARGET_FILE:beneficiary> $<TARGET_FILE:beneficiary-switch>)
   set_tests_properties(stack.move_writes_live PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
 endif()
 # All of Daybook's processes between BOS and the API, each killed on the way.
 if(TARGET beneficiary-gateway AND TARGET beneficiary-command AND TARGET beneficiary-query AND TARGET beneficiary-switch
    AND NOT DAYBOOK_SANITIZE)
-  add_test(NAME stack.live COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/live_test.py
+  add_test(NAME stack.live COMMAND ${daybook_python} tests.system.stack.live_test
                                    $<TARGET_FILE_DIR:beneficiary>)
   # One cell of each kind of the matrix of faults; ./dev test --long health has all.
-  add_test(NAME stack.health COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/health_test.py
+  add_test(NAME stack.health COMMAND ${daybook_python} tests.system.stack.health_test
                                      $<TARGET_FILE_DIR:beneficiary>)
   # The recommended deployment as a cluster, and the demo on it; ./dev test --long failover has 20 faults.
-  add_test(NAME stack.failover COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/failover_test.py
+  add_test(NAME stack.failover COMMAND ${daybook_python} tests.system.stack.failover_test
                                        $<TARGET_FILE_DIR:beneficiary>)
   set_tests_properties(stack.live stack.health stack.failover
                        PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)

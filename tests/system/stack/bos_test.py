@@ -1,23 +1,18 @@
-#!/usr/bin/env python3
 """BOS itself: it answers byte for byte what was recorded, its other ways to the same page agree, its seeds repeat, and
 what was rolled back was never there."""
 
 import hashlib
 import http.client
 import json
-import pathlib
-import sys
 import unittest
 import urllib.parse
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import definitive
-import recorded
-from load import Load
 from stack.base import HOST, scratch_folder, wait_until
 from stack.bos import Bos
 from stack.postgres import Postgres
 from tests import ROOT
+from tests.system.stack import definitive, recorded
+from tests.system.stack.load import Load
 
 
 class BosTest(unittest.TestCase):

@@ -12,7 +12,7 @@ from typing import Any
 
 from stack import web
 from stack.bos import daybook_id
-from written import BOS, DAYBOOK, FIELDS, Person, Written
+from tests.system.stack.written import BOS, DAYBOOK, FIELDS, Person, Written
 
 SWITCH = "switch"  # the third way: it gives a write to the side where the client's writes go
 NO_ANSWER = (0, 408, 429, 500, 502, 503, 504)

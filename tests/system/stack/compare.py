@@ -4,7 +4,7 @@ import http.client
 import json
 import urllib.parse
 
-import definitive
+from tests.system.stack import definitive
 
 HEADERS = ("Content-Type", "X-Total-Count", "X-Page", "X-Page-Size")
 

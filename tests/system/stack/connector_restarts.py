@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Restarts and kills the connector while it works through a backlog of interleaved transactions, and counts the changes
 that never reach the topics. A second replication slot says which changes there were. Daybook must end equal to BOS.
 
@@ -18,13 +17,11 @@ from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import arrival
-import live
 from stack import postgres, web
 from stack.base import HOST, scratch_folder, wait_until
 from stack.daybook import Service
 from stack.stack import Stack
+from tests.system.stack import arrival, live
 
 LIMIT = 600  # seconds for anything that must happen
 WRITERS = 4

@@ -7,10 +7,9 @@ from collections import defaultdict
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-import live
-import two_sides
 from stack import python, records
 from stack.component import Component
+from tests.system.stack import live, two_sides
 
 PUBLISHED_STREAMS = ("beneficiary/", "client/")
 PLACEHOLDER = "daybook.v1.Omitted"

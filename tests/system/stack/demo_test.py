@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The demo accepts every right answer, whatever its status, and no error in place of one. BOS, Daybook and the switch
 are stand-ins that answer as told. When something is really broken, the demo says so and still shows what runs."""
 
@@ -7,15 +6,12 @@ import http.server
 import io
 import json
 import pathlib
-import sys
 import tempfile
 import threading
 import unittest
 from unittest import mock
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-from stack import __main__ as command_line
-from stack import agreement, cluster_demo, demo, overview, web
+from stack import __main__ as command_line, agreement, cluster_demo, demo, overview, web
 from stack.base import ROOT, Problem, wait_until
 from stack.component import Component
 from stack.connect import Connect, Source

@@ -1,17 +1,13 @@
-#!/usr/bin/env python3
 """BOS masks one beneficiary and deletes another. After a sweep and the topics' retention, nothing has their values."""
 
 import argparse
 import json
-import pathlib
 import random
 import string
 import subprocess
 import sys
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import live
 from stack import topics, web
 from stack.base import scratch_folder, wait_until
 from stack.bos import daybook_id
@@ -19,6 +15,7 @@ from stack.connect import TABLES
 from stack.kafka import Options
 from stack.stack import Stack
 from tests.data_fault import data_fault
+from tests.system.stack import live
 from tests.system.traces import files_with
 
 ARGUMENTS = argparse.Namespace()

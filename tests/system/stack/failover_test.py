@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Three instances follow BOS, screen, write back and publish under load, while their leaders are killed and frozen.
 
 BOS's changes must reach both query services during each fault. In the end, BOS's tables, every instance and both query
@@ -27,14 +26,6 @@ from collections.abc import Callable, Iterator
 from typing import Any
 from unittest import mock
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import compare
-import deliveries
-import live
-import two_sides
-from callers import Caller, World
-from load import Load
-from written import BOS, DAYBOOK, VALUE, Person
 from stack import cluster_demo, demo, web
 from stack.base import say
 from stack.daybook import Service
@@ -42,6 +33,10 @@ from stack.deployments import API_EDGES, addresses
 from stack.stack import Stack
 from tests import ROOT
 from tests.data_fault import data_fault
+from tests.system.stack import compare, deliveries, live, two_sides
+from tests.system.stack.callers import Caller, World
+from tests.system.stack.load import Load
+from tests.system.stack.written import BOS, DAYBOOK, VALUE, Person
 
 ARGUMENTS = argparse.Namespace()
 TIMEOUT_SECONDS = 180

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """When something is missing or goes wrong, a person is told what and what to do; and processes are ended exactly."""
 
 import os
@@ -10,7 +9,6 @@ import tempfile
 import unittest
 from unittest import mock
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import base, java, process, python
 from stack.base import Problem, wait_until
 from stack.component import Component

@@ -8,10 +8,10 @@ import signal
 import time
 import uuid
 
-import live
 from stack import process, web
 from stack.base import Problem, wait_until
 from stack.connect import TABLES
+from tests.system.stack import live
 
 LIMIT = 300  # seconds for anything that must happen: generous, for the machine may be busy
 STOPS = ("OFFSET_OUT_OF_RANGE", "TOPIC_RECREATED", "PARTITION_GONE")

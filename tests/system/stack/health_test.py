@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Health tells the truth: whatever happens to a part of the stack, an alert fires in a real Prometheus, /readyz gives
 the reason, and the first sentence of the switch's page says whether both sides agree, whether Daybook follows BOS, and
 what to do. When it is over, all is well again.
@@ -19,16 +18,15 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import parts
-from monitoring import FOLDER, Prometheus
 from stack import daybook, web
 from stack.base import Problem, say, wait_until
 from stack.deployments import COMMAND_SERVICE
 from stack.kafka import Options
 from stack.stack import Stack
 from tests import ROOT
-from traffic import Traffic
+from tests.system.stack import parts
+from tests.system.stack.monitoring import FOLDER, Prometheus
+from tests.system.stack.traffic import Traffic
 
 ARGUMENTS = None
 LIMIT = 240  # seconds for anything that must happen: generous, for the machine may be busy

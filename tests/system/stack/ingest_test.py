@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """From BOS to the API through the real PostgreSQL, Debezium and Kafka: after transactions of several writers, a killed
 connector and a snapshot on request, Daybook's gateway makes of the topics exactly what BOS holds.
 
@@ -7,18 +6,15 @@ connector and a snapshot on request, Daybook's gateway makes of the topics exact
 
 import gzip
 import json
-import pathlib
 import sys
 import time
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import arrival
-import compare
 from stack import records
 from stack.base import scratch_folder
 from stack.daybook import Service
 from stack.stack import Stack
+from tests.system.stack import arrival, compare
 
 BINARY = ""
 SEED = 20261122

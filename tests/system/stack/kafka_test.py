@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The throw-away broker: it serves when it says so, ends as it was asked to, and leaves nothing behind."""
 
 import json
@@ -12,7 +11,6 @@ import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import process
 from stack.base import HOST, accepts, wait_until
 from tests import ROOT

@@ -9,10 +9,10 @@ import re
 import threading
 import time
 
-import compare
 from stack import records
 from stack.base import Problem, wait_until
 from stack.connect import TABLES
+from tests.system.stack import compare
 
 COMMANDS = ("beneficiary.beneficiary.commands.v1", "beneficiary.client.commands.v1")
 EVENTS = ("beneficiary.beneficiary.events.v1", "beneficiary.client.events.v1")

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The whole way, live: two BOS instances change while the gateway, the command service, the query service and the
 connector are killed with -9 and started again, one after the other. Then every beneficiary is what SQL says and every
 client what BOS's own endpoint says, byte for byte; no answer showed half a transaction, nothing was published twice.
@@ -12,20 +11,17 @@ import contextlib
 import io
 import json
 import os
-import pathlib
 import random
 import subprocess
 import sys
 import time
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import definitive
-import live
 from stack import followed_change
 from stack.base import scratch_folder
 from stack.deployments import COMMAND_SERVICE
 from stack.stack import Stack
+from tests.system.stack import definitive, live
 
 ARGUMENTS = None
 

@@ -1,10 +1,8 @@
-#!/usr/bin/env python3
 """Follows "Change the deployment" in examples/beneficiary/docs/operate.md: from `beneficiary-command` or from
 `beneficiary --bos` to the recommended deployment, and then into a cluster. BOS changes during each move."""
 
 import argparse
 import json
-import pathlib
 import random
 import shutil
 import subprocess
@@ -14,16 +12,13 @@ import uuid
 from collections.abc import Callable
 from typing import Any
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import deliveries
-import live
-import two_sides
 from stack import demo, web
 from stack.base import HOST, free_ports, scratch_folder, wait_until
 from stack.daybook import Service
 from stack.deployments import API_EDGES, JOURNAL, Deployments
 from stack.stack import Stack
 from tests.data_fault import data_fault
+from tests.system.stack import deliveries, live, two_sides
 
 ARGUMENTS = argparse.Namespace()
 TIMEOUT_SECONDS = 120

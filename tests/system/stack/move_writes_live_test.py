@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A client's writes move from BOS to Daybook and back while they go on, and both sides stay equal.
 
     move_writes_live_test.py SERVICE SWITCH          the one-process service, and the switch in front of it
@@ -6,17 +5,15 @@
 
 import concurrent.futures
 import json
-import pathlib
 import sys
 import threading
 import unittest
 from typing import Any
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import compare
 from stack.base import scratch_folder, wait_until
 from stack.daybook import Service
 from stack.stack import Stack
+from tests.system.stack import compare
 from tests.system.switch_process import SwitchProcess
 
 SERVICE = SWITCH = ""

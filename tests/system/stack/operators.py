@@ -8,10 +8,10 @@ from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
-from callers import FORBIDDEN, World
 from stack import web
 from stack.base import wait_until
-from written import BOS, DAYBOOK, Person
+from tests.system.stack.callers import FORBIDDEN, World
+from tests.system.stack.written import BOS, DAYBOOK, Person
 
 LIMIT = 300  # seconds for anything that must happen: generous, for the machine may be busy
 TRIES = 5  # of a move that is refused

@@ -18,7 +18,7 @@ def enter_mounts_of_our_own():
     if os.geteuid() != 0:
         raise Problem("only root can mount the disks that this test fills", "Run it as root.")
     if os.environ.get("DAYBOOK_OWN_MOUNTS") != "1":
-        command = ["unshare", "--mount", "--propagation", "private", sys.executable, *sys.argv]
+        command = ["unshare", "--mount", "--propagation", "private", sys.executable, *sys.orig_argv[1:]]
         os.execvpe(command[0], command, {**os.environ, "DAYBOOK_OWN_MOUNTS": "1"})
 
 

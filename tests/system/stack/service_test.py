@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A process of Daybook as a component of the stack: it gets its addresses, is waited for, found again, and ended.
 
     service_test.py BINARY
@@ -10,7 +9,6 @@ import tempfile
 import unittest
 import urllib.request
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import Problem
 from stack.daybook import Service
 from tests import FIXTURES

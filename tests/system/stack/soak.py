@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The long version of live_test.py: thousands of changes in two BOS instances while everything that can happen to a
 deployment happens to this one, again and again, in an order that the seed gives. At quiet points in between and at the
 end, what Daybook shows is compared with BOS, byte for byte, and the topics with the log.
@@ -19,19 +18,16 @@ import sys
 import time
 import traceback
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import compare
-import definitive
-import live
-from faults import GATEWAYS, LIMIT, SERVICES, Faults
-from load import Load
-from watch import Prober, Watch
 from stack import daybook
 from stack.base import RELEASE, Problem
 from stack.deployments import COMMAND_SERVICE
 from stack.kafka import Options
 from stack.stack import Stack
 from tests import ROOT
+from tests.system.stack import compare, definitive, live
+from tests.system.stack.faults import GATEWAYS, LIMIT, SERVICES, Faults
+from tests.system.stack.load import Load
+from tests.system.stack.watch import Prober, Watch
 
 BINARIES = RELEASE / "examples" / "beneficiary"
 PROGRAMS = ("beneficiary-gateway", "beneficiary-command", "beneficiary-query", "beneficiary-switch")

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The stack as ./dev stack starts it: it comes up and ends without a trace, and what is committed in BOS is on the
 topics, all of it and nothing else, over a killed connector too."""
 
@@ -6,7 +5,6 @@ import concurrent.futures
 import decimal
 import json
 import os
-import pathlib
 import signal
 import subprocess
 import sys
@@ -14,13 +12,12 @@ import time
 import unittest
 import urllib.request
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import arrival
-from recorded import TABLES
 from stack import process, records
 from stack.base import scratch_folder
 from stack.stack import Stack
 from tests import ROOT
+from tests.system.stack import arrival
+from tests.system.stack.recorded import TABLES
 
 GUARD = "import sys; sys.stdin.read(); from stack.stack import Stack; Stack(sys.argv[1], attached=False).remove()"
 TIMES = ("created", "modified")

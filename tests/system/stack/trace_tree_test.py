@@ -1,13 +1,10 @@
-#!/usr/bin/env python3
 """The stack's receiver of traces takes what a process exports, and shows it as a tree."""
 
 import json
 import pathlib
-import sys
 import tempfile
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import trace_tree, web
 
 TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"

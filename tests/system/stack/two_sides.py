@@ -6,10 +6,9 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable
 from typing import Any
 
-import compare
-import definitive
 from stack.bos import daybook_id
-from written import BOS, DAYBOOK, FIELDS, Conflict, Person, Seen, values_in
+from tests.system.stack import compare, definitive
+from tests.system.stack.written import BOS, DAYBOOK, FIELDS, Conflict, Person, Seen, values_in
 
 INSTANCE = "uk"
 # Daybook has these from the moment and the place where the beneficiary was created.

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """BOS and Daybook are both written to, while their processes are killed and clients move from one to the other. At rest
 both have the same, and no accepted change has vanished. In the last quarter of the time, the service is also restored
 and loses its data. That may lose accepted changes, but no row of BOS. A second log follows BOS, and must equal it too.
@@ -19,18 +18,16 @@ from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import compare
-import two_sides
-from callers import DAYBOOK, FORBIDDEN, SWITCH, Caller, World
-from operators import LIMIT, Decider, Mover
-from restores import Restores
-from written import BOS, Person
 from stack import web
 from stack.base import wait_until
 from stack.daybook import Service
 from stack.stack import Stack
 from tests import ROOT
+from tests.system.stack import compare, two_sides
+from tests.system.stack.callers import DAYBOOK, FORBIDDEN, SWITCH, Caller, World
+from tests.system.stack.operators import LIMIT, Decider, Mover
+from tests.system.stack.restores import Restores
+from tests.system.stack.written import BOS, Person
 
 PAUSES = (0, 10, 30, 90)  # seconds between two faults
 TOOL = "framework/daybook/tool/daybook"  # in the build directory

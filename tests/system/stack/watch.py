@@ -4,7 +4,7 @@ import contextlib
 import pathlib
 import threading
 
-import live
+from tests.system.stack import live
 
 INTERVAL = 2
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Changes made in Daybook's API reach BOS's tables, and come back through Debezium and the gateway without an effect.
 
     write_back_live_test.py PROGRAM...      beneficiary, its gateway, command and query services, and daybook
@@ -13,16 +12,14 @@ import uuid
 from collections.abc import Callable
 from typing import Any, cast
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
-import compare
-import two_sides
-from restores import Restores
 from stack import web
 from stack.base import scratch_folder, wait_until
 from stack.bos import daybook_id
 from stack.daybook import Service
 from stack.deployments import Deployments
 from stack.stack import Stack
+from tests.system.stack import compare, two_sides
+from tests.system.stack.restores import Restores
 
 PROGRAMS: dict[str, pathlib.Path] = {}
 CLIENT = "EBPCLI000001"

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """BOS takes changes that were made in Daybook: once, as a whole, and only where it holds what they replace."""
 
 import concurrent.futures
@@ -6,14 +5,11 @@ import contextlib
 import copy
 import http.client
 import json
-import pathlib
-import sys
 import threading
 import unittest
 import uuid
 from typing import Any, ClassVar
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import HOST, scratch_folder
 from stack.bos import Bos
 from stack.postgres import Postgres

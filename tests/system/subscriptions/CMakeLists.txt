@@ -9,7 +9,7 @@ target_link_libraries(subscribed_parcels PRIVATE daybook_warnings daybook::subsc
                       daybook_app_test_proto)
 daybook_test_code(subscribed_parcels)
 
-set(run ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run.py)
+set(run ${daybook_python} tests.system.subscriptions)
 set(run_with_service ${run} --service=$<TARGET_FILE:subscribed_parcels> --tool=$<TARGET_FILE:daybook_tool>)
 add_test(NAME subscriptions.python_client COMMAND ${run} client_test package_test)
 add_test(NAME subscriptions.service COMMAND ${run_with_service} service_test event_stream_test)

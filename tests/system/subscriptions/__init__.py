@@ -1,1 +1,1 @@
-"""Subscriptions as other programs use them. run.py runs these tests."""
+"""Subscriptions as other programs use them. __main__.py runs these tests."""

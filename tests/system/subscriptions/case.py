@@ -1,4 +1,4 @@
-"""What the tests of this folder share. run.py passes its options in the environment."""
+"""What the tests of this folder share. __main__.py passes its options in the environment."""
 
 import json
 import os

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Transfers through a real broker obey the rules of the HTTP API, and every command gets a result.
 
     adapter_test.py TRANSFERS
@@ -15,7 +14,6 @@ import sys
 import threading
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import python
 from stack.base import HOST, scratch_folder
 from stack.handler import QuietHandler

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A participant that hangs or fails delays no other, even behind the same address, and its failures are visible.
 
     isolation_test.py TRANSFERS
@@ -8,13 +7,11 @@ from __future__ import annotations
 
 import http.server
 import json
-import pathlib
 import sys
 import tempfile
 import threading
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import wait_until
 from stack.handler import QuietHandler
 from tests.system.service import Service

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """kill -9 again and again while banks send each other money: every kind of transfer that can go wrong, among those that
 go well. At rest, the API has to show that no money was lost or made, that nobody owes more than it may, and that each
 transfer has one end, of which both sides were told.
@@ -11,7 +10,6 @@ from __future__ import annotations
 import argparse
 import itertools
 import json
-import pathlib
 import random
 import subprocess
 import sys
@@ -19,7 +17,6 @@ import tempfile
 import threading
 import time
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import free_ports
 from tests.data_fault import data_fault
 from tests.system.service import Service, verify

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The ledger responds alike whether it is embedded or in PostgreSQL.
 
     ledger_test.py SERVICE WITNESS
@@ -7,10 +6,8 @@
 from __future__ import annotations
 
 import json
-import pathlib
 import sys
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import scratch_folder
 from tests.data_fault import data_fault
 from tests.system.postgres.wallets import kill_postgres, running_postgres

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Runs mojaloop_client.js against the transfers example. The npm packages are installed once, in the cache.
 
     mojaloop_test.py SERVICE
@@ -12,7 +11,6 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import node
 from tests.system.service import Service
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Money is conserved while a cluster with --copies=2 changes its size, on a real broker and PostgreSQL.
 
 instances   grows from three to six instances and shrinks again, under load and with kills
@@ -11,14 +10,11 @@ from __future__ import annotations
 
 import argparse
 import json
-import pathlib
 import random
 import signal
 import subprocess
-import sys
 from collections.abc import Sequence
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack.base import scratch_folder
 from stack.kafka_cluster import Cluster
 from stack.postgres import Postgres

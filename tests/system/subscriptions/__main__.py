@@ -1,13 +1,10 @@
-#!/usr/bin/env python3
 """Runs the tests of this folder in a virtual environment with requirements.txt, against framework/python."""
 
 import argparse
 import os
 import pathlib
 import random
-import sys
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import python
 from tests import ROOT
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Tests daybook-mongo with a real MongoDB and Kafka. Exits with 77 if there is no mongod, except with --long."""
 
 import argparse
@@ -7,7 +6,6 @@ import random
 import sys
 import unittest
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import mongo
 
 
@@ -31,7 +29,7 @@ def main() -> int:
     print(f"seed {arguments.seed}", flush=True)
     Case.arguments = arguments
     modules = [f"tests.system.mongo_outbox.{module}" for module in arguments.module]
-    result = unittest.main(None, argv=["run.py", "--verbose", "-k", arguments.k, *modules], exit=False).result
+    result = unittest.main(None, argv=[sys.argv[0], "--verbose", "-k", arguments.k, *modules], exit=False).result
     return 0 if result.wasSuccessful() and result.testsRun else 1
 
 

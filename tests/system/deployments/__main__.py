@@ -1,12 +1,9 @@
-#!/usr/bin/env python3
 """Runs deployments_test.py in a virtual environment with requirements.txt."""
 
 import argparse
 import os
 import pathlib
-import sys
 
-sys.path.insert(0, next(str(p) for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file()))
 from stack import python
 from tests import ROOT
 

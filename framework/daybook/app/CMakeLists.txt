@@ -9,17 +9,23 @@ daybook_module(app
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
           internal/declaration_checks.h internal/erased_data.h internal/roles.h schedule.h ticks.h
           admin_protection.h query.h internal/query_part.h
-  SOURCES admin_server.cc admission.cc answer_metrics.cc answers.cc app.cc app_every.cc app_main.cc batch.cc build_id.cc
-          caller.cc canonical_json.cc checkpoints.cc conditions.cc data_directory.cc data_wait.cc dead_letter_pages.cc
-          edge_settings.cc edges.cc engine.cc event_page.cc extension.cc first_load.cc health_watch.cc history.cc
-          host.cc html_text.cc identifiers.cc json_calls.cc json_fields.cc json_text.cc key_reuse.cc lag_board.cc
-          local_only.cc long_reads.cc masked_json.cc message_json.cc model_pages.cc operation.cc parked_letters.cc
-          partition_metrics.cc pipeline.cc process_metrics.cc process_watch.cc read_model_status.cc schedule.cc
-          schemas.cc settings.cc settings_for_tests.cc state_page.cc status_json.cc ticks.cc tracing.cc verify.cc
-          write_head.cc app_start.cc embedded.cc embedded_calls.cc admin_protection.cc admin_settings.cc
+  SOURCES admission.cc answers.cc app.cc app_every.cc app_main.cc batch.cc build_id.cc caller.cc checkpoints.cc
+          conditions.cc data_directory.cc data_wait.cc edge_settings.cc edges.cc engine.cc extension.cc first_load.cc
+          health_watch.cc history.cc host.cc identifiers.cc json_calls.cc key_reuse.cc long_reads.cc operation.cc
+          parked_letters.cc pipeline.cc process_watch.cc read_model_status.cc schedule.cc schemas.cc settings.cc
+          settings_for_tests.cc state_page.cc ticks.cc tracing.cc verify.cc write_head.cc app_start.cc embedded.cc
+          embedded_calls.cc admin_settings.cc
+          internal/metrics/answer_metrics.cc internal/metrics/lag_board.cc internal/metrics/partition_metrics.cc
+          internal/metrics/process_metrics.cc
+          internal/json/canonical_json.cc internal/json/json_fields.cc internal/json/json_text.cc
+          internal/json/masked_json.cc internal/json/message_json.cc internal/json/status_json.cc
+          internal/json/flat_json.cc
+          internal/admin/admin_server.cc internal/admin/dead_letter_pages.cc internal/admin/event_page.cc
+          internal/admin/html_text.cc internal/admin/local_only.cc internal/admin/model_pages.cc
+          internal/admin/admin_protection.cc
           internal/restart_watch.cc internal/role_settings.cc internal/roles.cc internal/service_parts.cc
           internal/admin/console_routes.cc internal/admin/process_routes.cc internal/admin/status_registry.cc
-          internal/admin/upcast_page.cc internal/base64.cc internal/admin/operator_gate.cc internal/flat_json.cc
+          internal/admin/upcast_page.cc internal/base64.cc internal/admin/operator_gate.cc
           internal/admin/backup_feed.cc internal/admin/leader_calls.cc internal/engine/peer_channel.cc
           internal/api/authentication.cc internal/lists/external_scan.cc
           internal/api/access_checks.cc internal/api/api.cc internal/api/event_history.cc

@@ -17,7 +17,7 @@ CALLERS = {
     "app/internal/upgrade/placement_guard.cc": "it reads no payloads",
     "app/internal/upgrade/waiting_work.cc": "it reports only names and types",
     "app/key_reuse.cc": "it only compares a command with its first use",
-    "app/partition_metrics.cc": "it reads no events",
+    "app/internal/metrics/partition_metrics.cc": "it reads no events",
     "capture/internal/log_lineage.cc": "it only compares histories",
     "erasure/*": "it hides and removes the values",
     "postgres/internal/model.cc": "it reads no events",

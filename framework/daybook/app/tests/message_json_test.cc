@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/flat_json.h"
+#include "daybook/app/internal/json/flat_json.h"
 #include "daybook/app/json_text.h"
 #include "daybook_test/v1/parcel.pb.h"
 

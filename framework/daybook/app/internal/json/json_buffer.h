@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_APP_INTERNAL_JSON_BUFFER_H_
-#define DAYBOOK_APP_INTERNAL_JSON_BUFFER_H_
+#ifndef DAYBOOK_APP_INTERNAL_JSON_JSON_BUFFER_H_
+#define DAYBOOK_APP_INTERNAL_JSON_JSON_BUFFER_H_
 
 #include <array>
 #include <bit>
@@ -129,4 +129,4 @@ class JsonBuffer {
 
 }  // namespace daybook::app::internal
 
-#endif  // DAYBOOK_APP_INTERNAL_JSON_BUFFER_H_
+#endif  // DAYBOOK_APP_INTERNAL_JSON_JSON_BUFFER_H_

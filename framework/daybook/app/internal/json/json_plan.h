@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_APP_INTERNAL_JSON_PLAN_H_
-#define DAYBOOK_APP_INTERNAL_JSON_PLAN_H_
+#ifndef DAYBOOK_APP_INTERNAL_JSON_JSON_PLAN_H_
+#define DAYBOOK_APP_INTERNAL_JSON_JSON_PLAN_H_
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/timestamp.pb.h>
@@ -92,4 +92,4 @@ class SharedJsonPlans {
 
 }  // namespace daybook::app::internal
 
-#endif  // DAYBOOK_APP_INTERNAL_JSON_PLAN_H_
+#endif  // DAYBOOK_APP_INTERNAL_JSON_JSON_PLAN_H_

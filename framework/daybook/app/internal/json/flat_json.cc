@@ -1,4 +1,4 @@
-#include "daybook/app/internal/flat_json.h"
+#include "daybook/app/internal/json/flat_json.h"
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
@@ -15,7 +15,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "daybook/app/internal/json_plan.h"
+#include "daybook/app/internal/json/json_plan.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::app::internal {

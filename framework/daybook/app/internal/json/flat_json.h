@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_APP_INTERNAL_FLAT_JSON_H_
-#define DAYBOOK_APP_INTERNAL_FLAT_JSON_H_
+#ifndef DAYBOOK_APP_INTERNAL_JSON_FLAT_JSON_H_
+#define DAYBOOK_APP_INTERNAL_JSON_FLAT_JSON_H_
 
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
@@ -20,4 +20,4 @@ bool TryReadFlatJson(std::string_view text, google::protobuf::Message& message);
 
 }  // namespace daybook::app::internal
 
-#endif  // DAYBOOK_APP_INTERNAL_FLAT_JSON_H_
+#endif  // DAYBOOK_APP_INTERNAL_JSON_FLAT_JSON_H_

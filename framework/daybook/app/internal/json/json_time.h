@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_APP_INTERNAL_JSON_TIME_H_
-#define DAYBOOK_APP_INTERNAL_JSON_TIME_H_
+#ifndef DAYBOOK_APP_INTERNAL_JSON_JSON_TIME_H_
+#define DAYBOOK_APP_INTERNAL_JSON_JSON_TIME_H_
 
 #include <array>
 #include <chrono>
@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-#include "daybook/app/internal/json_buffer.h"
+#include "daybook/app/internal/json/json_buffer.h"
 
 // Converts the usual values of google.protobuf.Timestamp exactly as protobuf does, but much faster. A usual value is in
 // the years 1970 to 9999, and its text is in UTC. Callers pass all others to protobuf's converter.
@@ -76,4 +76,4 @@ inline std::optional<JsonTime> TryParseTime(std::string_view text) {
 
 }  // namespace daybook::app::internal
 
-#endif  // DAYBOOK_APP_INTERNAL_JSON_TIME_H_
+#endif  // DAYBOOK_APP_INTERNAL_JSON_JSON_TIME_H_

@@ -5,6 +5,7 @@ import pathlib
 import tempfile
 import unittest
 
+from docs.doxygen.comment_filter import filtered
 from docs.site.content import Api, Content, navigation, with_wide_lists
 
 API = Api("""<tagfile>
@@ -26,6 +27,11 @@ def pages_of(document: str) -> dict[str, str]:
 class SiteTest(unittest.TestCase):
     def test_a_public_header_links_to_the_api_reference(self) -> None:
         self.assertEqual(pages_of("[`App`](../app/app.h)"), {"docs/a.md": "[`App`](../api/app_8h.html)\n"})
+
+    def test_a_header_is_advanced_unless_the_page_of_headers_lists_it(self) -> None:
+        page = "| [app/app.h](../../framework/daybook/app/app.h) |"
+        self.assertNotIn("Advanced", filtered("/src/framework/daybook/app/app.h", "", page))
+        self.assertIn("Advanced", filtered("/src/framework/daybook/app/host.h", "", page))
 
     def test_a_linked_source_or_folder_gets_a_page(self) -> None:
         pages = pages_of("[a](../app/app.cc) [b](../app)")

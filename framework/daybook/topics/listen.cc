@@ -137,6 +137,7 @@ ReceivedEvent ReceivedEventOf(const bus::Record& record, const std::string& orig
   event.revision = decoded->revision;
   event.position = decoded->position;
   event.partition = decoded->partition;
+  event.lane = absl::StrCat("log:", std::string(record.topic), "/", record.partition.value());
   event.metadata = std::move(decoded->metadata);
   return event;
 }

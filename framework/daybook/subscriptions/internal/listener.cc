@@ -47,11 +47,25 @@ bool PrecedesResume(const ReceivedEvent& event, const Checkpoint& checkpoint) {
   return mark != checkpoint.skip().end() && !IsAfterMark(event, mark->second);
 }
 
-void NoteLatest(const ReceivedEvent& event, Checkpoint& checkpoint) {
-  Checkpoint::Mark& mark = (*checkpoint.mutable_latest())[MarkKey(event)];
+void RaiseMark(const ReceivedEvent& event, Checkpoint::Mark& mark) {
   if (!IsAfterMark(event, mark)) return;
   mark.set_recorded_us(std::max(mark.recorded_us(), event.metadata.recorded_at.micros()));
   mark.set_position(event.position.value());
+}
+
+// A category's mark cannot reveal repeats, because the topics of several sources can share it.
+void NoteLatest(const ReceivedEvent& event, Checkpoint& checkpoint) {
+  RaiseMark(event, (*checkpoint.mutable_latest())[MarkKey(event)]);
+  if (!event.foreign && !event.lane.empty()) RaiseMark(event, (*checkpoint.mutable_latest())[event.lane]);
+}
+
+// Returns whether a topic repeats a Daybook event so late that command ids may not suppress it.
+bool IsLateRepeat(const ReceivedEvent& event, const Checkpoint& checkpoint, const runtime::PartitionOptions& options) {
+  const auto mark = checkpoint.latest().find(event.lane);
+  if (event.foreign || mark == checkpoint.latest().end()) return false;
+  if (event.position.value() > mark->second.position() || IsAfterMark(event, mark->second)) return false;
+  const absl::Duration age = ToAbslTime(options.clock->Now()) - ToAbslTime(event.metadata.recorded_at);
+  return age > options.outcome_retention * kTrustedShareOfRetention;
 }
 
 absl::Status NotePartitions(std::uint32_t partitions, Checkpoint& checkpoint) {
@@ -66,11 +80,11 @@ absl::Status NotePartitions(std::uint32_t partitions, Checkpoint& checkpoint) {
   return absl::OkStatus();
 }
 
-// No source lists other producers' types, so only the log can reveal a misspelt one.
+// Only the log can reveal a type that is misspelt in the Input, or that the source has renamed.
 void LogSkippedType(const std::string& listener, const std::string& type, std::set<std::string>& logged) {
   constexpr std::size_t kLoggedTypesMax = 100;
   if (logged.size() == kLoggedTypesMax || !logged.insert(type).second) return;
-  Log(LogLevel::kInfo, "a listener skips a CloudEvent type that is not in its Input",
+  Log(LogLevel::kInfo, "a listener skips an event type that is not in its Input",
       {{"listener", listener}, {"type", type}});
 }
 
@@ -151,14 +165,26 @@ absl::Status Listener::Follow(Session& session, const std::stop_token& stop) {
   return absl::OkStatus();
 }
 
+bool Listener::IsWanted(const ReceivedEvent& event, Session& session) const {
+  if (!dispatcher_.Handles(event)) {
+    LogSkippedType(name_, event.type, session.skipped_types);
+    return false;
+  }
+  if (PrecedesResume(event, session.checkpoint)) return false;
+  if (!IsLateRepeat(event, session.checkpoint, store_.options())) return true;
+  if (!std::exchange(session.has_logged_repeat, true)) {
+    Log(LogLevel::kWarning, "a listener skips old events that their topic repeats",
+        {{"listener", name_}, {"first", event.origin}});
+  }
+  return false;
+}
+
 absl::Status Listener::Handle(ReceivedBatch batch, Session& session) {
   Checkpoint& checkpoint = session.checkpoint;
   DAYBOOK_RETURN_IF_ERROR(NotePartitions(batch.partitions, checkpoint));
   std::vector<EventJob> jobs;
   for (const ReceivedEvent& event : batch.events) {
-    if (event.foreign && !dispatcher_.Handles(event)) LogSkippedType(name_, event.type, session.skipped_types);
-    if (event.malformed.ok() && (!dispatcher_.Handles(event) || PrecedesResume(event, checkpoint))) continue;
-    jobs.push_back(dispatcher_.Prepare(event));
+    if (!event.malformed.ok() || IsWanted(event, session)) jobs.push_back(dispatcher_.Prepare(event));
   }
   const bool has_jobs = !jobs.empty();
   if (has_jobs) DAYBOOK_RETURN_IF_ERROR(Process(jobs, session));

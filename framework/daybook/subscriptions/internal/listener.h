@@ -63,10 +63,13 @@ class Listener {
     std::string stored_cursor;
     absl::Duration next_idle_write;
     std::set<std::string> skipped_types;
+    bool has_logged_repeat = false;
   };
 
   void Run(const std::stop_token& stop);
   absl::Status Follow(Session& session, const std::stop_token& stop);
+  // Returns false for an event to skip. Precondition: it is not malformed.
+  bool IsWanted(const ReceivedEvent& event, Session& session) const;
   absl::Status Handle(ReceivedBatch batch, Session& session);
   absl::Status Process(std::vector<EventJob>& jobs, Session& session);
   bool NoteStarted(std::vector<EventJob>& jobs, v1::ListenerCheckpoint& checkpoint) const;

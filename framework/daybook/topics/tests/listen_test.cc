@@ -9,6 +9,7 @@
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/bus/send_and_wait.h"
 #include "daybook/subscriptions/tests/listening.h"
+#include "daybook/testing/fake_clock.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 
@@ -59,6 +60,7 @@ class TopicListenTest : public ::testing::Test {
 
   absl::FlagSaver flags_;
   const std::unique_ptr<bus::Bus> bus_ = bus::NewMemoryBus();
+  testing::FakeClock clock_{Clock::System().Now()};
   Service tabs_;
   Service accounts_{2};
   std::unique_ptr<bus::EventPublisher> publisher_;
@@ -86,6 +88,50 @@ TEST_F(TopicListenTest, HandlesPublishedEventsOnceAcrossRestartsAndRepeatedRecor
   const std::uint64_t writes = accounts_.engine->partition().stats().batches + 1;  // with the last checkpoint
   EXPECT_FALSE(Eventually([&] { return accounts_.engine->partition().stats().batches > writes; },
                           absl::Milliseconds(400)));  // several empty polls
+}
+
+TEST_F(TopicListenTest, ARecordThatIsRepeatedAfterTheOutcomeRetentionIsSkipped) {
+  accounts_.configure = [this](app::EngineOptions& options) { options.clock = &clock_; };
+  Publish();
+  tabs_.Order("a", 1);
+  accounts_.Start(FromTopic());
+  accounts_.AwaitCount("events", "handled", 1);
+  accounts_.Stop();
+  clock_.Advance(absl::Hours(200));
+  const auto tail = bus::ReadTail(*bus_, {kTabsTopic, bus::BusPartition(0)}, 1, kBusTimeout);
+  ASSERT_EQ(tail.status(), absl::OkStatus());
+  const bus::Record& last = tail->records().back();
+  Send({.topic = kTabsTopic, .key = last.key, .value = last.value, .headers = last.headers});
+  tabs_.Order("a", 2);
+  accounts_.Start(FromTopic());
+  accounts_.AwaitDeposits("a", "1 2");
+}
+
+TEST_F(TopicListenTest, TheOldEventsOfAnotherSourcesTopicAreNoRepeats) {
+  constexpr char kOtherTopic[] = "other.events.v1";
+  accounts_.configure = [this](app::EngineOptions& options) { options.clock = &clock_; };
+  Service other;
+  other.Start();
+  other.Order("b", 1);
+  tabs_.Order("a", 2);
+  Publish();
+  clock_.Advance(absl::Hours(200));
+  ASSERT_EQ(bus_->admin().CreateTopic({.topic = kOtherTopic}, kBusTimeout), absl::OkStatus());
+  accounts_.Start(topics::Listen<OnTabs>(*bus_, {kTabsTopic, kOtherTopic}));
+  accounts_.AwaitCount("events", "handled", 1);
+  bus::EventPublisherOptions options;
+  options.routes.push_back({.category = "tab", .events_topic = kOtherTopic});
+  const auto publisher = bus::EventPublisher::Start(options, *bus_, other.engine->store());
+  accounts_.AwaitDeposits("b", "1");
+}
+
+TEST_F(TopicListenTest, TheLogNamesATypeThatTheListenerSkips) {
+  Publish();
+  ASSERT_TRUE(tabs_.engine->executor<Tab>().ExecuteAndWait("a", pb::Settle(), {}).ok());
+  ::testing::internal::CaptureStderr();
+  accounts_.Start(FromTopic());
+  accounts_.AwaitCount("events", "skipped", 1);
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr(R"("type":"daybook_test.v1.Settled")"));
 }
 
 TEST_F(TopicListenTest, UndecodableRecordsBecomeDeadLetters) {

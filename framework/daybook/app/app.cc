@@ -194,6 +194,12 @@ absl::Status Assembly::ReportExposures() const {
   const app::internal::Exposures exposures = app::internal::ExposuresOf(parts, subscriptions);
   std::ranges::for_each(exposures.undeclared, app::internal::WarnOfExposure);
   std::ranges::for_each(exposures.unchecked, app::internal::WarnOfExposure);
+  if (settings.roles.Has(app::internal::ProcessRole::kConsumer) && !settings.edges.open_access &&
+      app::internal::DeclaresRules(parts)) {
+    Log(LogLevel::kWarning,
+        "the access rules do not apply to command topics, so whoever may write to them can send any command for any "
+        "client. Restrict them with Kafka's ACLs");
+  }
   return absl::OkStatus();
 }
 

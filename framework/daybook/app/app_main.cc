@@ -24,7 +24,7 @@ absl::Status App::Run(const app::Settings& settings) const {
   }
   if (settings.print_access) {
     return app::internal::PrintAccess(app::internal::PartsUnder(settings, *this), extensions_,
-                                      app::internal::AdjustedSettings(*this, extensions_, settings).edges, std::cout);
+                                      app::internal::AdjustedSettings(*this, extensions_, settings), std::cout);
   }
   if (!settings.plan_upgrade.empty()) {
     DAYBOOK_RETURN_IF_ERROR(app::internal::CheckExposures(app::internal::PartsUnder(settings, *this), {}));

@@ -306,6 +306,26 @@ TEST(PolicyUpgradeTest, WhatAnEarlierReleaseOmitsGrantsNothing) {
   EXPECT_FALSE(access.CheckOutcome({"bob", ClientSet::All()}, without_sender, load).ok());
 }
 
+TEST_F(PolicyTest, TheStartWarnsThatNoRuleRestrictsCommandTopics) {
+  for (const bool consumes : {false, true}) {
+    settings_.roles.Declare(internal::ProcessRole::kKafkaClient, "kafka_brokers");
+    if (consumes) settings_.roles.Declare(internal::ProcessRole::kConsumer, "consume_commands");
+    ::testing::internal::CaptureStderr();
+    Start(WithProtect());
+    const std::string log = ::testing::internal::GetCapturedStderr();
+    EXPECT_EQ(log.find("do not apply to command topics") != std::string::npos, consumes) << log;
+  }
+}
+
+TEST(PolicyReportTest, ItNamesTheInputsWithoutRules) {
+  Settings settings;
+  settings.roles.Declare(internal::ProcessRole::kConsumer, "consume_commands");
+  settings.roles.Declare(internal::ProcessRole::kListener, "listen");
+  std::ostringstream out;
+  EXPECT_EQ(internal::PrintAccess(WithProtect().parts(), {}, settings, out), absl::OkStatus());
+  EXPECT_THAT(out.str(), AllOf(HasSubstr("No rule applies to:\n  command topics"), HasSubstr("\n  listeners")));
+}
+
 TEST(PolicyReportTest, ItListsEachUseWithItsRule) {
   App app = WithProtect();
   std::ostringstream out;

@@ -152,6 +152,17 @@ AccessTable TableOfProcesses(const ServiceParts& parts) {
   return table;
 }
 
+AccessTable TableOfUncheckedInputs(const ProcessRoles& roles) {
+  AccessTable table;
+  if (roles.Has(ProcessRole::kConsumer)) {
+    table.emplace_back("command topics", "whoever Kafka lets write to them may send any command");
+  }
+  if (roles.Has(ProcessRole::kListener) || roles.Has(ProcessRole::kTopicListener)) {
+    table.emplace_back("listeners", "their commands may change every aggregate");
+  }
+  return table;
+}
+
 AccessTable TableOfOperators(const AdminRoles& roles) {
   if (roles.view.empty()) return {{"everything", "everyone who can reach it; event data only from its machine"}};
   return {{"status", "the role " + roles.view + ", or one of those below"},
@@ -176,13 +187,15 @@ const char* SourceOfRights(const AdmissionOptions& admission) {
 }  // namespace
 
 absl::Status PrintAccess(const ServiceParts& parts, const std::vector<std::shared_ptr<Extension>>& extensions,
-                         const EdgeSettings& edges, std::ostream& out) {
+                         const Settings& settings, std::ostream& out) {
   DAYBOOK_RETURN_IF_ERROR(parts.mistake);
+  const EdgeSettings& edges = settings.edges;
   out << (parts.edition == 0 ? "No edition" : absl::StrCat("Edition ", parts.edition)) << ". "
       << SourceOfRights(edges.admission) << '\n';
   PrintAccessTable("Routes and their gRPC methods allow:", TableOfRoutes(parts, extensions, edges.admission), out);
   PrintAccessTable("Decisions that act as the caller allow, within its clients:", TableOfParts(parts), out);
   PrintAccessTable("Process managers and timers may change:", TableOfProcesses(parts), out);
+  PrintAccessTable("No rule applies to:", TableOfUncheckedInputs(settings.roles), out);
   if (edges.admission.authentication && edges.admission.authentication->describe) {
     DAYBOOK_ASSIGN_OR_RETURN(const AccessTable sources, edges.admission.authentication->describe(edges));
     PrintAccessTable("Callers get their rights from:", sources, out);

@@ -14,7 +14,7 @@ namespace daybook::app::internal {
 // Prints each route with who may use it, for --print_access. Then fails like CheckExposures.
 // Thread safety: a free function.
 absl::Status PrintAccess(const ServiceParts& parts, const std::vector<std::shared_ptr<Extension>>& extensions,
-                         const EdgeSettings& edges, std::ostream& out);
+                         const Settings& settings, std::ostream& out);
 
 }  // namespace daybook::app::internal
 

@@ -97,6 +97,8 @@ absl::Status CheckAccess(const ServiceParts& parts, const EdgeSettings& edges) {
                    ". For development, --open_access lets every caller do everything"));
 }
 
+bool DeclaresRules(const ServiceParts& parts) { return !parts.owner_field.empty() || DeclaresRoles(parts); }
+
 std::vector<std::string> OpenAddresses(const ServiceParts& parts, const EdgeSettings& edges) {
   const bool checks_roles = !edges.admission.roles_header.empty() && DeclaresRoles(parts);
   const bool checks_certificates = edges.tls && !edges.tls->client_authority.empty();

@@ -14,6 +14,9 @@ namespace daybook::app::internal {
 // kInvalidArgument: a type lacks the owner field, or the settings do not say where callers' rights come from.
 absl::Status CheckAccess(const ServiceParts& parts, const EdgeSettings& edges);
 
+// Returns whether the service declares owners, roles or rules by caller.
+bool DeclaresRules(const ServiceParts& parts);
+
 // Returns the non-loopback addresses at which every caller may read and write everything.
 std::vector<std::string> OpenAddresses(const ServiceParts& parts, const EdgeSettings& edges);
 

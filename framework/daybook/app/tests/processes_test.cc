@@ -21,6 +21,7 @@
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
+#include "daybook/testing/temporary_directory.h"
 
 namespace daybook::app {
 namespace {
@@ -121,6 +122,48 @@ TEST_F(ProcessesTest, ACommandForAMistypedCategoryIsLoggedAndCounted) {
   }
   EXPECT_THAT(::testing::internal::GetCapturedStderr(),
               HasSubstr(R"("process":"scales/a","category":"parcle","command":"daybook_test.v1.Weigh")"));
+}
+
+// The discarded parcel shows that the runner has looked at the clock again.
+TEST_F(ProcessesTest, APauseBeyondTheOutcomeRetentionIsLogged) {
+  App app = MakeParcelApp();
+  app.Process<Shredder, From::kBeginning, ParcelAggregate>();
+  const auto engine = Open(app);
+  for (const int days : {2, 8}) {
+    const std::string key = absl::StrCat(days);
+    pb::Weigh weigh;
+    weigh.set_grams(1);
+    ASSERT_TRUE(engine->executor<ParcelAggregate>().ExecuteAndWait(key, ToRiga(), {}).ok());
+    ASSERT_TRUE(engine->executor<ParcelAggregate>().ExecuteAndWait(key, weigh, {}).ok());
+    ASSERT_TRUE(Eventually([&] { return engine->store().Head({"shredder", key})->revision != Revision(); }));
+    ::testing::internal::CaptureStderr();
+    clock_.Advance(absl::Hours(24) * days);
+    EXPECT_TRUE(Eventually([&] { return engine->store().Head({"parcel", key})->revision == Revision(3); }));
+    const std::string log = ::testing::internal::GetCapturedStderr();
+    EXPECT_EQ(log.find("longer than --outcome_retention") != std::string::npos, days == 8) << log;
+  }
+}
+
+TEST_F(ProcessesTest, RemovingAProcessManagerWarnsOnceOfInstancesThatWaitForEvents) {
+  const testing::TemporaryDirectory directory;
+  EngineOptions options;
+  options.data_dir = directory.path();
+  App app = MakeParcelApp();
+  app.Process<Scales, From::kBeginning, ParcelAggregate>();
+  {
+    const auto engine = app.Open(options).value();
+    ASSERT_TRUE(engine->executor<ParcelAggregate>().ExecuteAndWait("a", ToRiga(), {}).ok());
+    ASSERT_TRUE(Eventually([&] {
+      const auto list = engine->models().Model("todo.scales");
+      return engine->store().Head({"parcel", "a"})->revision == Revision(2) && list->Get("ka")->has_value();
+    }));
+  }
+  for (const bool is_first : {true, false}) {
+    ::testing::internal::CaptureStderr();
+    EXPECT_EQ(MakeParcelApp().Open(options).status(), absl::OkStatus());
+    const std::string log = ::testing::internal::GetCapturedStderr();
+    EXPECT_EQ(log.find("scales. Any instance that waits only for an event") != std::string::npos, is_first) << log;
+  }
 }
 
 struct Unheard : Scales {

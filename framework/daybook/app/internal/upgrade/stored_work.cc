@@ -98,4 +98,14 @@ absl::StatusOr<std::set<std::string>> StoredWork::BusyKeys(const std::string& so
   return busy;
 }
 
+absl::StatusOr<bool> StoredWork::HasInstances() const {
+  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, tables.OpenTable(list));
+  bool has_any = false;
+  DAYBOOK_RETURN_IF_ERROR(process::internal::VisitStarted(projection::ReadModel(tables, table), "", [&](const auto&) {
+    has_any = true;
+    return false;
+  }));
+  return has_any;
+}
+
 }  // namespace daybook::app::internal

@@ -26,6 +26,8 @@ struct StoredWork {
   // Returns the keys of the instances with any work, including deadlines and unhandled events. `source` is the category
   // of an outbox's aggregate, or "".
   absl::StatusOr<std::set<std::string>> BusyKeys(const std::string& source) const;
+  // Returns whether the list knows an instance that has started, even if it has ended since.
+  absl::StatusOr<bool> HasInstances() const;
 
   const std::vector<store::EventStore*>& logs;
   store::KeyValue& tables;

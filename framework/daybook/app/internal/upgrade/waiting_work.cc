@@ -260,13 +260,23 @@ absl::StatusOr<std::set<std::string>> BusyKeysOfRemoved(const StoredWork& work, 
   return work.BusyKeys(source == record.last().types().end() ? "" : source->category());
 }
 
+// Without the process's code, a waiting instance cannot be told from a completed one.
+absl::Status WarnOfIdleInstances(const StoredWork& work, UndeliverableWork& found) {
+  DAYBOOK_ASSIGN_OR_RETURN(const bool has_instances, work.HasInstances());
+  if (!has_instances) return absl::OkStatus();
+  found.Warn(absl::StrCat("this program lacks the process manager ", work.category,
+                          ". Any instance that waits only for an event stays unfinished until it is added again. "
+                          "Under the previous program, `daybook sagas --running` lists them"));
+  return absl::OkStatus();
+}
+
 absl::Status CheckRemovedList(const StoredWork& work, UndeliverableWork& found) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> left, ReadWorkLeft(work.tables, work.list));
   if (left && *left != "0") found.Warn(DescribeWorkLeft(work.category, *left));
   if (left) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const WorkRecord record, WorkRecord::Read(work.tables, work.list, kWorkCommandsKey));
   DAYBOOK_ASSIGN_OR_RETURN(const std::set<std::string> busy, BusyKeysOfRemoved(work, record));
-  if (busy.empty()) return absl::OkStatus();
+  if (busy.empty()) return record.empty() ? absl::OkStatus() : WarnOfIdleInstances(work, found);
   found.Add(
       {work.category,
        absl::StrCat("this program lacks the process manager or outbox ", work.category, ", whose instances have work"),

@@ -21,6 +21,15 @@ absl::Time LastEventTime(const OwnProcesses& own) {
   return ToAbslTime(last);
 }
 
+// A deposed leader resends its pending commands before it notices the failover. Only their outcomes suppress them.
+void ReportLongPause(absl::Duration pause, const OwnProcesses& own) {
+  if (pause <= own.logs().front()->options().outcome_retention) return;
+  Log(LogLevel::kError,
+      "this instance has paused for longer than --outcome_retention. If it belongs to a cluster, its process managers "
+      "may repeat commands that the next leader has sent too. Look for their new events with `daybook events`",
+      {{"for", absl::FormatDuration(pause)}});
+}
+
 }  // namespace
 
 void ClockWatch::Look(const OwnProcesses& own) {
@@ -34,6 +43,7 @@ void ClockWatch::Look(const OwnProcesses& own) {
         "the time synchronization",
         {{"by", absl::FormatDuration(recorded - now)}});
   }
+  if (latest_ != absl::InfinitePast()) ReportLongPause(now - latest_, own);
   latest_ = std::max({latest_, recorded, now});
   behind_seconds_ = static_cast<std::uint64_t>(absl::ToInt64Seconds(latest_ - now));
   if (clock_.Monotonic() - before > kStepMin / 2) return;  // the thread was paused between the two clocks

@@ -12,6 +12,7 @@
 namespace daybook::process::internal {
 
 // Reports a wall clock that is set back or forward, or is behind the events of the log, because this moves deadlines.
+// It also reports a pause in which outcomes have expired.
 //
 // Thread safety: Look from one thread, behind_seconds from any. The clock outlives it.
 class ClockWatch {

@@ -17,9 +17,11 @@
 #include "daybook/app/message_json.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/personal_data.h"
 #include "daybook/console/internal/source.h"
 #include "daybook/http/query.h"
 #include "daybook/process/internal/pending_work.h"
@@ -128,6 +130,19 @@ absl::StatusOr<http::Response> Show(const std::vector<Folder>& folds, store::Eve
   return http::Response(http::StatusCode::kOk, http::kJson, *std::move(body));
 }
 
+// Unlike a running service, the files do not hide erased values. An aggregate's current state has none.
+void WarnOfErasedValues(const Wanted& wanted, const internal::StateFold& fold,
+                        const std::vector<internal::AggregatePart>& aggregates) {
+  const bool is_process = fold.instance_state != nullptr;
+  if (!is_process && !wanted.revision && !wanted.time) return;
+  const auto erases = [](const auto& event) { return codec::internal::IsErasing(*event.type->GetDescriptor()); };
+  const auto may_be_erased = [&](const internal::AggregatePart& one) {
+    return (is_process || one.category == wanted.stream.category()) && std::ranges::any_of(one.events, erases);
+  };
+  if (std::ranges::none_of(aggregates, may_be_erased)) return;
+  Log(LogLevel::kWarning, "this state can have erased personal values, unless a sweep has removed them");
+}
+
 }  // namespace
 
 void AddStatePage(const std::vector<internal::AggregatePart>& aggregates, store::EventStore& log,
@@ -158,6 +173,7 @@ absl::Status PrintState(const std::vector<internal::AggregatePart>& aggregates, 
     if (!absl::IsNotFound(shown.status())) break;
   }
   if (!shown.ok()) return shown.status();
+  WarnOfErasedValues(wanted, *fold, aggregates);
   out << *shown;
   return absl::OkStatus();
 }

@@ -82,6 +82,13 @@ app::internal::DataCopy CopyIn(const std::string& schema) {
       .remedy = "Old row versions stay in its files until VACUUM FULL, and in its WAL and backups until they expire."};
 }
 
+// The data directory does not record whether an earlier start had a database.
+app::internal::DataCopy AbandonedCopyIn(const std::string& schema) {
+  return {.place = "PostgreSQL schema " + schema,
+          .lifetime = [] { return std::nullopt; },
+          .remedy = "No erasure reaches it without --postgres_url. If an earlier start has created it, drop it."};
+}
+
 // Adds what a start would do with one read model.
 absl::Status PlanModel(const DatabaseOptions& options, const std::string& name, const Definition& definition,
                        const ServiceParts& parts, Findings& out) {
@@ -167,6 +174,9 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
   absl::Status Start(app::Engine& engine, app::Host& host) override {
     const std::optional<DatabaseOptions> options = options_();
     const projection::ProjectionRunner& runner = engine.models();
+    for (const Definition& definition : definitions_) {
+      if (!options) host.copies().push_back(AbandonedCopyIn(internal::SchemaOf(service_, definition.name)));
+    }
     if (!options || runner.External(definitions_.front().name) == nullptr) return absl::OkStatus();
     for (const Definition& definition : definitions_) {
       const std::string& name = definition.name;

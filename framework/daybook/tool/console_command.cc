@@ -4,6 +4,7 @@
 
 #include <boost/json.hpp>
 #include <filesystem>
+#include <iostream>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -113,6 +114,9 @@ absl::Status RunConsole(const std::vector<std::string>& arguments, std::ostream&
   http::ServerOptions options;
   options.address = absl::StrCat("127.0.0.1:", port.value_or(0));
   DAYBOOK_ASSIGN_OR_RETURN(const auto server, http::Server::Start(std::move(router), options));
+  if (!messages->erasing_types().empty()) {
+    std::cerr << "warning: this console shows erased personal values, unless a sweep has removed them" << std::endl;
+  }
   out << "The read-only console is at http://" << server->address() << "/ until you press Ctrl-C." << std::endl;
   while (true) ::pause();  // nothing is written, so the signal may end the program
 }

@@ -6,6 +6,7 @@
 #include <deque>
 #include <filesystem>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -120,6 +121,54 @@ std::string TextOf(const SelectedEvent& selected, const ShownEvent& one, const b
                       one.note.empty() ? "" : absl::StrCat("  (as stored: ", one.note, ")"));
 }
 
+// Warns once if the output has values that a later event has erased. It reads each stream with personal values once.
+class ErasedValueWatch {
+ public:
+  // Both outlive it. Events that arrive after `logs` was emptied are not checked.
+  ErasedValueWatch(MessageReader& messages, const std::vector<std::unique_ptr<store::RocksEventReader>>& logs)
+      : messages_(messages), logs_(logs) {}
+
+  void Check(const SelectedEvent& selected, const ShownEvent& shown) {
+    if (has_warned_ || messages_.erasing_types().empty()) return;
+    // Only the service can trace the values in a process instance to their streams.
+    const bool is_step = shown.type == codec::TypeName<v1::ProcessAdvanced>();
+    if (is_step && !std::exchange(has_noted_steps_, true)) {
+      std::cerr << "note: the events of process instances can have erased values until the sweep" << std::endl;
+    }
+    if (is_step || !messages_.HasPersonalValues(shown.type, shown.data)) return;
+    if (erased_at_.size() == kStreamsMax) erased_at_.clear();
+    const auto [known, is_new] = erased_at_.try_emplace(std::string(selected.event.stream));
+    if (is_new) known->second = LastErasure(selected);
+    if (known->second <= selected.event.revision) return;
+    has_warned_ = true;
+    std::cerr << "warning: the output has erased personal values, which no sweep has removed from these files. The "
+                 "first are those of "
+              << TerminalText(known->first) << ". Do not keep or share it" << std::endl;
+  }
+
+ private:
+  static constexpr std::size_t kStreamsMax = 100'000;
+
+  // Returns 0 if no erasing event follows. Damage ends the search; the selection reports it.
+  Revision LastErasure(const SelectedEvent& selected) const {
+    const std::optional<StreamId> stream = StreamId::Parse(selected.event.stream);
+    for (const auto& log : logs_) {
+      if (!stream || log->partition() != selected.partition) continue;
+      const auto events = log->ReadStream(*stream, Revision(), store::Direction::kBackwards);
+      while (events->Next().value_or(false) && events->event().revision > selected.event.revision) {
+        if (messages_.erasing_types().contains(events->event().type)) return events->event().revision;
+      }
+    }
+    return Revision();
+  }
+
+  MessageReader& messages_;
+  const std::vector<std::unique_ptr<store::RocksEventReader>>& logs_;
+  std::map<std::string, Revision> erased_at_;  // by stream
+  bool has_warned_ = false;
+  bool has_noted_steps_ = false;
+};
+
 // Turns stored events into lines of output.
 struct EventPrinter {
   // Returns "" if the event has no part of the wanted type. Its stored type selects all parts.
@@ -131,6 +180,7 @@ struct EventPrinter {
       if (!is_wanted(selected.event.type) && !is_wanted(one.type) && std::ranges::none_of(one.candidates, is_wanted)) {
         continue;
       }
+      erased.Check(selected, one);
       boost::json::value message = messages.ToJson(one.type, one.data);
       if (one.type == codec::TypeName<v1::ProcessAdvanced>() && message.is_object()) {
         console::internal::DecodeStep(schemas, selected.event, message.as_object());
@@ -145,6 +195,7 @@ struct EventPrinter {
   MessageReader& messages;
   console::internal::Source schemas;
   CurrentEvents current;
+  ErasedValueWatch erased;
   std::string type;
   bool is_json = false;
   bool several = false;  // partitions
@@ -242,6 +293,7 @@ absl::Status RunEvents(const std::vector<std::string>& arguments, std::ostream& 
   EventPrinter printer = {*messages,
                           SchemasOf(*messages, call),
                           CurrentEvents(call.Has("stored") ? v1::SchemaVersion() : messages->program(), address),
+                          ErasedValueWatch(*messages, logs),
                           selection.type,
                           call.Has("json"),
                           logs.size() > 1};

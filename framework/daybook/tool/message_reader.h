@@ -2,7 +2,9 @@
 #define DAYBOOK_TOOL_MESSAGE_READER_H_
 
 #include <filesystem>
+#include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -32,6 +34,10 @@ class MessageReader {
 
   // The message by the newest schema that has its type; null if its type is not known, or its bytes are damaged.
   boost::json::value ToJson(std::string_view type, std::string_view data);
+  // Returns whether an erasure would remove anything from the message.
+  bool HasPersonalValues(std::string_view type, std::string_view data);
+  // The stored event types that the last program reads as erasing events.
+  const std::set<std::string, std::less<>>& erasing_types() const;
 
  private:
   struct Impl;

@@ -195,6 +195,37 @@ class ErasureTest(Accounts):
         self.assert_swept()
         self.assert_nowhere(account)
 
+    def test_commands_that_read_the_files_warn_of_erased_values(self):
+        def run(*argv):
+            return subprocess.run(argv, capture_output=True, text=True, timeout=120, check=True)
+
+        def events(stream):
+            return run(DAYBOOK, "events", f"127.0.0.1:{self.service.ports['admin']}", f"--stream={stream}")
+
+        account, other = self.validated(MARKER), self.validated("other")
+        self.forget(account)
+        self.assertIn(f"The first are those of account/{account}", events("account").stderr)
+        self.assertIn("process instances", events(f"validation/{account}/1").stderr)
+        self.assertEqual(events(f"account/{other}").stderr, "")
+        self.service.stop()
+        state = (ACCOUNTS, f"--data_dir={self.data}", f"--show_state=account/{account}")
+        self.assertIn("erased personal values", run(*state, "--show_state_at=1").stderr)
+        self.assertNotIn("erased personal values", run(*state).stderr)
+        with subprocess.Popen([DAYBOOK, "console", self.data], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True) as console:
+            first_line = console.stdout.readline()
+            console.terminate()
+        self.assertIn("erased personal values", first_line)
+        self.start("data", self.register, "--erasure_sweep=24h")
+        self.assert_swept()
+        self.assertEqual(events("account").stderr, "")
+
+    def test_the_report_names_a_schema_that_no_erasure_reaches(self):
+        self.forget(self.validated(MARKER))
+        report = self.send("GET", "/erasures", edge="admin")[1]
+        self.assertIn("PostgreSQL schema accounts_report_v1", report)
+        self.assertIn("without --postgres_url", report)
+
     def test_a_refusal_that_repeats_the_holder_is_erased_too(self):
         self.service.stop()
         self.start("data", self.register, "--erasure_sweep=24h")

@@ -62,7 +62,7 @@ class HelpTest(unittest.TestCase):
         top = dev("--help")
         self.assertEqual(top.returncode, 0)
         for command in ["new", "run", "test", "bench", "stack", "demo", "check", "lint", "fmt", "build", "docs",
-                        "exec", "clean"]:
+                        "release", "exec", "clean"]:
             self.assertRegex(top.stdout, rf"(?m)^  {command} ")
             one = dev(command, "--help")
             self.assertEqual(one.returncode, 0, one.stderr)

@@ -1,6 +1,6 @@
-"""Makes the Debian packages, unpacks them, and runs their programs as their units do.
+"""Makes a release, unpacks its Debian packages, and runs their programs as their units do.
 
-    packages_test.py --config=BUILD-FOLDER/CPackConfig.cmake [TEST…]
+    packages_test.py --build=FOLDER [TEST…]
 """
 
 import argparse
@@ -17,14 +17,20 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import zipfile
 
+from stack import kubernetes
 from stack.base import HOST, free_ports
+from tests import ROOT
 from tests.needs import need_debian_libraries
+from tests.repo.packaging import chart
 from tests.system.service import wait_for
 
-CONFIG = ""
+BUILD = ""
 SERVICES = ["beneficiary", "beneficiary-command", "beneficiary-gateway", "beneficiary-query", "beneficiary-switch"]
 BACKUPS = ["beneficiary-backup", "beneficiary-command-backup"]
+WITHOUT_SERVICE = {"daybook", "libdaybook-dev"}
+RELEASE = ("env", f"PYTHONPATH={ROOT}", sys.executable, f"{ROOT}/packaging/release.py")
 SETTING = re.compile(r"^#?(\w+) = (.+)$", re.MULTILINE)
 
 
@@ -62,14 +68,16 @@ class ScratchSystem:
 
 class PackagesTest(unittest.TestCase):
     packages: dict[str, pathlib.Path]
+    release: pathlib.Path
     root: pathlib.Path
 
     @classmethod
     def setUpClass(cls) -> None:
         folder = pathlib.Path(tempfile.mkdtemp(prefix="daybook-packages-"))
         cls.addClassCleanup(shutil.rmtree, folder)
-        run("cpack", "--config", CONFIG, "-B", folder)
-        cls.packages = {file.name.split("_")[0]: file for file in folder.glob("*.deb")}
+        cls.release = folder / "release"
+        run(*RELEASE, BUILD, cls.release)
+        cls.packages = {file.name.split("_")[0]: file for file in cls.release.glob("*.deb")}
         cls.root = folder / "root"
         for file in cls.packages.values():
             run("dpkg-deb", "-x", file, cls.root)
@@ -91,7 +99,7 @@ class PackagesTest(unittest.TestCase):
 
     def test_there_is_a_package_for_the_services_and_one_for_the_tool(self) -> None:
         self.assertEqual(set(self.packages) - {"daybook-mongo", "daybook-tables"},
-                         {"beneficiary", "daybook", "daybook-archive"})
+                         {"beneficiary", "daybook", "daybook-archive", "libdaybook-dev"})
         for name, programs in (("beneficiary", SERVICES), ("daybook", ["daybook"])):
             needed = run("dpkg-deb", "-f", self.packages[name], "Depends")
             self.assertIn("librocksdb", needed)
@@ -103,6 +111,40 @@ class PackagesTest(unittest.TestCase):
                 self.assertEqual(owner, "root/root", path)
                 self.assertIn(mode, ("drwxr-xr-x", "-rwxr-xr-x", "-rw-r--r--"), path)
         self.assertRegex(run(self.root / "usr/bin/daybook", "--help"), "backup")
+
+    def test_every_file_has_a_checksum_and_only_an_earlier_release_is_replaced(self) -> None:
+        checked = re.findall(r"(?m)^(\S+): OK$", run("env", f"--chdir={self.release}", "sha256sum", "-c", "SHA256SUMS"))
+        self.assertCountEqual([*checked, "SHA256SUMS"], [file.name for file in self.release.iterdir()])
+        with self.assertRaisesRegex(AssertionError, "is not an earlier release"):
+            run(*RELEASE, BUILD, self.root)
+
+    def test_the_wheels_have_their_sources_and_the_licence(self) -> None:
+        for project, package in (("framework/python", "daybook"), ("examples/lake", "daybook_lake")):
+            [wheel] = self.release.glob(f"{package}-*-py3-none-any.whl")
+            with zipfile.ZipFile(wheel) as archive:
+                names = set(archive.namelist())
+            sources = {str(file.relative_to(ROOT / project)) for file in (ROOT / project / package).rglob("*.py")}
+            self.assertEqual({name for name in names if name.endswith(".py")}, sources)
+            self.assertTrue(any(name.endswith("/LICENSE") for name in names), names)
+
+    def test_the_packaged_chart_renders_as_its_sources_do(self) -> None:
+        [packaged] = self.release.glob("daybook-*.tgz")
+        values = chart.SINGLE | {"monitoring": {"prometheusRule": True}}
+        rendered = [kubernetes.helm(self.root.parent, "template", "accounts", one, values=values)
+                    for one in (packaged, chart.CHART)]
+        self.assertIn("- alert: ", rendered[0])
+        self.assertEqual(*rendered)
+
+    def test_the_framework_needs_the_minor_versions_that_it_was_compiled_with(self) -> None:
+        needed = run("dpkg-deb", "-f", self.packages["libdaybook-dev"], "Depends")
+        for library in ("libabsl-dev", "librocksdb-dev", "libspdlog-dev"):
+            installed = run("dpkg-query", "--show", "--showformat=${Version}", library)
+            bounds = re.findall(rf"{library} \((\S+) (\S+)\)", needed)
+            self.assertEqual([relation for relation, _ in bounds], [">=", "<<"])
+            for relation, version in bounds:
+                run("dpkg", "--compare-versions", installed, relation, version)
+        for path in ("include/daybook/app/app.h", "lib/libdaybook_app.a", "lib/cmake/Daybook/DaybookConfig.cmake"):
+            self.assertTrue((self.root / "usr" / path).is_file(), path)
 
     def test_each_package_has_a_changelog_and_manual_pages(self) -> None:
         share = self.root / "usr/share"
@@ -139,7 +181,7 @@ class PackagesTest(unittest.TestCase):
         return tree.with_suffix(".deb")
 
     def test_only_a_new_installation_gains_the_edition_and_upgrades_keep_it(self) -> None:
-        for name in self.packages.keys() - {"daybook"}:
+        for name in self.packages.keys() - WITHOUT_SERVICE:
             with self.subTest(name):
                 system = ScratchSystem(self.root.parent / f"system-{name}")
                 earlier, current, later = (("--install", self.without_programs(name, one)) for one in "012")
@@ -228,7 +270,7 @@ class PackagesTest(unittest.TestCase):
         wait_for(lambda: list(repository.glob("backups/*.json")), "a base backup is stored")
 
     def test_each_integration_has_its_own_package_user_and_settings(self) -> None:
-        for name in self.packages.keys() - {"beneficiary", "daybook"}:
+        for name in self.packages.keys() - {"beneficiary", *WITHOUT_SERVICE}:
             with self.subTest(name):
                 config = f"/etc/{name}/{name}.conf"
                 self.assertEqual(self.unit(name)["User"], name)
@@ -251,11 +293,12 @@ class PackagesTest(unittest.TestCase):
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser()
-    parser.add_argument("--config", required=True)
+    parser.add_argument("--build", required=True)
     parser.add_argument("--packed", action="append", help="what must be built before: ./dev test reads it")
     given, tests = parser.parse_known_args()
-    CONFIG = given.config
+    BUILD = given.build
     need_debian_libraries()
+    chart.need_helm()
     for variable in [name for name in os.environ if name.startswith(("BENEFICIARY_", "GATEWAY_", "QUERY_", "SWITCH_"))]:
         del os.environ[variable]
     unittest.main(argv=[sys.argv[0], *tests], verbosity=2)

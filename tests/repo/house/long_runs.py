@@ -166,6 +166,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests.repo.house.fresh_clone",
         ["conda", BENEFICIARY],
     ),
+    "images": (
+        "a new project from the release's packages, in its dev container and as an image; needs root: 40 minutes",
+        "tests.repo.packaging.images_test",
+        [],
+    ),
     "arm64": (
         "the store's tests and the tutorial's service, cross-compiled and run under qemu, on data from x86: 30 minutes",
         "tests.repo.house.arm64",
@@ -191,8 +196,9 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
 
 # The options that only some of them take.
 OPTIONS = {"transfers": ("transfers",), "minutes": ("two-writers", "soak"), "partitions": ("failover",),
-           "instances": ("accounts", "erasure"), "steps": ("debian13", "conda"), "old_build": ("upgrade",)}
-NEED_ROOT = ("debian13", "conda")
+           "instances": ("accounts", "erasure"), "steps": ("debian13", "conda", "images"),
+           "old_build": ("upgrade",)}
+NEED_ROOT = ("debian13", "conda", "images")
 
 
 def run(name: str, seed: int, options: dict[str, object]) -> bool:
@@ -222,7 +228,8 @@ def main(given: Sequence[str]) -> int:
     parser.add_argument("--minutes", type=float, help="of two-writers and soak (default: 60)")
     parser.add_argument("--partitions", type=int, help="of the log in failover (default: 6)")
     parser.add_argument("--instances", type=int, choices=(1, 3), help="of accounts and erasure; 3 runs a cluster")
-    parser.add_argument("--steps", help="of debian13 and conda (default: clone,run,data,test,git,installed)")
+    parser.add_argument("--steps", help="of debian13 and conda (default: clone,run,data,test,git,installed), or of "
+                                        "images (default: release,devcontainer,project,beneficiary)")
     parser.add_argument("--old_build", help="of upgrade: the build directory of an earlier release")
     parser.add_argument("--list", action="store_true", help="print the names of the chosen runs, and run none")
     arguments = parser.parse_args(given)

@@ -19,6 +19,7 @@ from tests.needs import need_debian_libraries
 
 PROGRAMS = pathlib.Path()
 CONTAINER = ROOT / "packaging/container"
+TEMPLATE = ROOT / "framework/daybook/tool/template"
 
 
 @functools.cache
@@ -81,21 +82,27 @@ class ContainerTest(unittest.TestCase):
         self.assertEqual(set(exposed[1].split()), ports_of(flags))
         self.assertIn(f"VOLUME {flags['data_dir']}\n", text)
 
+    def test_a_new_projects_image_and_dev_container_agree(self) -> None:
+        text = (TEMPLATE / "Containerfile").read_text("utf-8")
+        settings = json.loads((TEMPLATE / ".devcontainer/devcontainer.json").read_text("utf-8"))
+        self.assertIn(f"ARG SDK={settings['image']}\n", text)
+        self.assertIn(f"EXPOSE {' '.join(map(str, settings['forwardPorts']))}\n", text)
+        [base] = re.findall(r"(?m)^ARG BASE=.*$", (CONTAINER / "Containerfile").read_text("utf-8"))
+        self.assertIn(f"{base}\n", text)
+
     def test_the_image_is_built_from_all_the_sources_that_it_needs(self) -> None:
         text = (CONTAINER / "Containerfile").read_text("utf-8").replace("\\\n", "")
-        command = re.search(r"^RUN (cmake .*?) && ", text, re.MULTILINE)
-        assert command
+        self.assertIn(" ./dev build --package ", text)
         with tempfile.TemporaryDirectory(prefix="daybook-image-") as root:
             for sources, target in re.findall(r"^COPY (?!--)(.*) (/daybook\S*)$", text, re.MULTILINE):
                 for source in sources.split():
                     copy = shutil.copytree if (ROOT / source).is_dir() else shutil.copy
                     pathlib.Path(f"{root}{target.rpartition('/')[0]}").mkdir(parents=True, exist_ok=True)
                     copy(ROOT / source, f"{root}{target}")
-            configure = [f"{root}{word}" if word.startswith("/") else word for word in command[1].split()]
-            done = subprocess.run(configure, capture_output=True, text=True, check=False)
-            self.assertEqual(done.returncode, 0, done.stderr)
-            self.assertNotIn("not used by the project", done.stderr)
-            script = pathlib.Path(root, "build/cmake_install.cmake").read_text("utf-8")
+            for command in (["./dev", "build", "--help"], ["cmake", "--preset", "package"]):
+                done = subprocess.run(command, cwd=f"{root}/daybook", capture_output=True, text=True, check=False)
+                self.assertEqual(done.returncode, 0, done.stderr)
+            script = pathlib.Path(root, "daybook/build/package/cmake_install.cmake").read_text("utf-8")
             installed = re.findall(rf'"({root}/daybook/[^"]+)"', script)
             self.assertEqual([file for file in installed if not pathlib.Path(file).exists()], [], "cpack needs these")
 

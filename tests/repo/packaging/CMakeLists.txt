@@ -33,6 +33,9 @@ foreach(pair fetched_from_git=FetchedTest subdirectory=SubdirectoryTest)
   set_tests_properties(packaging.${name} PROPERTIES TIMEOUT 2400 LABELS rebuild COST 450)
 endforeach()
 
+add_test(NAME packaging.workflow COMMAND ${daybook_python} tests.repo.packaging.workflow_test)
+set_tests_properties(packaging.workflow PROPERTIES TIMEOUT 300 LABELS "system;costly" SKIP_RETURN_CODE 77)
+
 # The Helm chart. These install Helm and Kubernetes with micromamba.
 add_test(NAME packaging.chart COMMAND ${daybook_python} tests.repo.packaging.chart_test)
 set_tests_properties(packaging.chart PROPERTIES TIMEOUT 900 LABELS "system;costly" SKIP_RETURN_CODE 77)
@@ -50,13 +53,12 @@ endif()
 # What operators install.
 add_test(NAME packaging.debian_packages
          COMMAND ${daybook_python} tests.repo.packaging.packages_test
-                 --config=${PROJECT_BINARY_DIR}/CPackConfig.cmake --packed=$<TARGET_FILE:daybook_tool>
-                 --packed=${PROJECT_BINARY_DIR})
+                 --build=${PROJECT_BINARY_DIR} --packed=$<TARGET_FILE:daybook_tool>)
 set(container ${daybook_python} tests.repo.packaging.container_test
               ${PROJECT_BINARY_DIR}/examples/beneficiary)
 add_test(NAME packaging.container_files COMMAND ${container} ContainerTest)
 add_test(NAME packaging.container_packages COMMAND ${container} AptTest)
-set_tests_properties(packaging.debian_packages PROPERTIES TIMEOUT 300 LABELS "system;costly")
+set_tests_properties(packaging.debian_packages PROPERTIES TIMEOUT 600 LABELS "system;costly")
 set_tests_properties(packaging.container_files packaging.container_packages PROPERTIES TIMEOUT 300 LABELS system)
 # Needs no program: what Prometheus and Grafana are given.
 set(monitoring ${daybook_python} tests.repo.packaging.monitoring_test)

@@ -48,19 +48,24 @@ def text_table(head: Sequence[str], rows: Sequence[Sequence[str]], notes: Sequen
     return "\n".join([*lines, "", *notes])
 
 
-STYLE = """
+COLOURS = """
 :root { color-scheme: light dark; --ink: #1c2128; --soft: #667; --line: #d5d9e0; --page: #fff; --bar: #9aa7b8;
   --ours: #0b7a5e; }
 @media (prefers-color-scheme: dark) { :root { --ink: #e6e9ee; --soft: #9aa3b0; --line: #38404c; --page: #14181d;
   --bar: #5f6c7d; --ours: #2fb58e; } }
+"""
+SHAPES = """
+svg text { fill: var(--ink); font-size: 13px; }
+svg .soft { fill: var(--soft); font-size: 11px; } svg line { stroke: var(--line); }
+svg .bar { fill: var(--bar); } svg .ours { fill: var(--ours); } svg .spread { stroke: var(--ink); }
+svg .way { fill: none; stroke: var(--ours); stroke-width: 2; }
+"""
+STYLE = COLOURS + SHAPES + """
 body { font: 15px/1.5 system-ui, sans-serif; color: var(--ink); background: var(--page); margin: 2rem auto;
   max-width: 68rem; padding: 0 1rem; }
 h1 { font-size: 1.5rem; } h2 { font-size: 1.1rem; margin-top: 2.2rem; }
 p, figcaption { color: var(--soft); } figure { margin: .6rem 0; overflow-x: auto; }
-svg { width: 100%; min-width: 40rem; height: auto; } svg text { fill: var(--ink); font-size: 13px; }
-svg .soft { fill: var(--soft); font-size: 11px; } svg line { stroke: var(--line); }
-svg .bar { fill: var(--bar); } svg .ours { fill: var(--ours); } svg .spread { stroke: var(--ink); }
-svg .way { fill: none; stroke: var(--ours); stroke-width: 2; }
+svg { width: 100%; min-width: 40rem; height: auto; }
 .scroll { overflow-x: auto; } table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums; }
 th, td { text-align: right; padding: .3rem .6rem; border-bottom: 1px solid var(--line); white-space: nowrap; }
 th:first-child, td:first-child { text-align: left; } .missed { color: #c0392b; }
@@ -94,6 +99,22 @@ def bars(rows: Sequence[dict[str, Any]], value: str, low: str, high: str, show: 
             f'<line class="spread" x1="{begin_line:.1f}" y1="{middle_y}" x2="{end_line:.1f}" y2="{middle_y}"/>'
             f'<text x="{max(end, end_line) + 6:.1f}" y="{top + 14}">{show(row[value])}</text>')
     return "\n".join([*out, "</svg>"])
+
+
+def bars_file(title: str, notes: Sequence[str], drawing: str) -> str:
+    """An SVG file for the manual: what bars() has drawn, below a title and above lines of notes."""
+    view, _, shapes = drawing.partition("\n")
+    width, height = map(int, view.split('"')[1].split()[2:])
+    top, line = 44, 16
+    total = top + height + line * (len(notes) + 1)
+    return "\n".join([
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {total}" role="img">',
+        f"<title>{html.escape(title)}</title><style>{COLOURS}{SHAPES} svg {{ font-family: sans-serif; }}</style>",
+        f'<rect width="{width}" height="{total}" style="fill: var(--page)"/>',
+        f'<text x="16" y="26" style="font-size: 16px; font-weight: bold">{html.escape(title)}</text>',
+        f'<g transform="translate(0 {top})">{shapes.removesuffix("</svg>")}</g>',
+        *(f'<text class="soft" x="16" y="{top + height + line * place}">{html.escape(note)}</text>'
+          for place, note in enumerate(notes, 1)), "</svg>\n"])
 
 
 WIDTH, HEIGHT, LEFT, BOTTOM = 960, 220, 90, 30

@@ -4,6 +4,7 @@ import html.parser
 import json
 import types
 import unittest
+from xml.etree import ElementTree
 
 from bench.cluster import report as cluster
 from bench.counts import callgrind, report as counts
@@ -61,6 +62,11 @@ class PeersTest(unittest.TestCase):
     def test_targets_are_of_the_work_they_name(self):
         found = [(target["times"], target["met"]) for target in self.result["targets"]]
         self.assertEqual(found, [(1, True), (5, False)])
+
+    def test_the_chart_is_an_svg_file_with_the_fastest_first(self):
+        labels = [text.text for text in ElementTree.fromstring(peers.chart_of(self.result)).findall(".//{*}text")
+                  if text.get("text-anchor") == "end"]
+        self.assertEqual(labels, ["Daybook: commands", "tephra: append only", "tephra: load, decide, append"])
 
     def test_a_skipped_peer_and_each_promise_are_shown(self):
         for text in peers.text_of(self.result), Page(peers.page_of(self.result)).seen:

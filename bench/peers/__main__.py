@@ -91,6 +91,9 @@ def run(given: argparse.Namespace) -> None:
                   "skipped": skipped, "sides": [described(one, warmed.get(one.side)) for one in running],
                   **report.make([one.side for one in running], IN_FLIGHT, rounds)}
     command_line.write(given.build, "bench-peers", result, report.text_of(result), report.page_of(result))
+    chart = given.build / "bench-peers.svg"
+    chart.write_text(report.chart_of(result), "utf-8")
+    say(f"wrote {chart}, which the manual has as docs/peers.svg")
 
 
 if __name__ == "__main__":

@@ -7,13 +7,14 @@ import textwrap
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from bench.harness.page import as_time, bars, document, figure, items, number, table
+from bench.harness.page import as_time, bars, bars_file, document, figure, items, number, table
 from bench.peers.sides import DAYBOOK, Side, title
 
 Rounds = Mapping[tuple[str, str, int], Sequence[Mapping[str, float]]]  # (side, work, in flight): what each round told
 
 # (peer, work, in flight, times): Daybook's commands are at least so many times as fast.
 TARGETS = (("tephra", "append", 256, 1.0), ("tephra", "command", 256, 6.0))
+CHART_IN_FLIGHT = 256
 
 
 def row_of(side: Side, work: str, in_flight: int, rounds: Rounds) -> dict[str, Any]:
@@ -115,3 +116,16 @@ def page_of(result: Mapping[str, Any]) -> str:
     for heading, notes in notes_of(result).items():
         parts += [f"<h2>{heading}</h2>", items(notes)]
     return document("Daybook and its peers", result["machine"], about, parts)
+
+
+def chart_of(result: Mapping[str, Any]) -> str:
+    """The chart that opens docs/performance.md."""
+    rows = sorted((row for row in result["rows"] if row["in_flight"] == CHART_IN_FLIGHT),
+                  key=lambda row: -row["per_second"])
+    machine = result["machine"]
+    notes = [f"Logarithmic scale. Bars show the median of {result['rounds']} interleaved rounds of "
+             f"{result['seconds']:g} s, and lines show the range. {machine['cpu']}, {machine['cores']} cores.",
+             "A store has no commands: its client either knows the stream's version (append only), or reads the "
+             "stream first (load, decide, append)."]
+    return bars_file(f"Fsynced events per second, with {CHART_IN_FLIGHT} in flight (higher is better)", notes,
+                     bars(rows, "per_second", "per_second_min", "per_second_max", number))

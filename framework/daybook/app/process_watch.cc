@@ -8,12 +8,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
-#include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/http/admin_access.h"
 #include "daybook/http/client.h"
+#include "daybook/http/internal/send_and_wait.h"
 
 namespace daybook::app {
 
@@ -36,22 +36,10 @@ struct ProcessWatch::Impl {
 
 namespace {
 
-absl::StatusOr<http::ClientResponse> Ask(http::Client& client, std::string target, http::HeaderList headers = {}) {
-  absl::StatusOr<http::ClientResponse> answer = absl::UnknownError("");
-  absl::Notification done;
-  client.Send({.target = std::move(target), .headers = std::move(headers)},
-              [&](absl::StatusOr<http::ClientResponse> response) {
-                answer = std::move(response);
-                done.Notify();
-              });
-  done.WaitForNotification();
-  return answer;
-}
-
 ProcessReport ReportOf(const std::string& address, http::Client& client, const std::string& status_path) {
   ProcessReport report;
   report.address = address;
-  const absl::StatusOr<http::ClientResponse> readyz = Ask(client, "/readyz");
+  const absl::StatusOr<http::ClientResponse> readyz = http::internal::SendAndWait(client, {.target = "/readyz"});
   if (!readyz.ok()) {
     report.why = std::string(http::ExplainAdminFailure(address, readyz.status()).message());
     return report;
@@ -62,8 +50,8 @@ ProcessReport ReportOf(const std::string& address, http::Client& client, const s
     const absl::string_view told = absl::StripAsciiWhitespace(readyz->body);
     report.why = std::string(absl::StripPrefix(told, "not ready: "));
   }
-  const absl::StatusOr<http::ClientResponse> status =
-      Ask(client, status_path, http::AdminHeaders().value_or(http::HeaderList()));
+  const absl::StatusOr<http::ClientResponse> status = http::internal::SendAndWait(
+      client, {.target = status_path, .headers = http::AdminHeaders().value_or(http::HeaderList())});
   if (status.ok() && status->status == http::StatusCode::kOk) report.status = status->body;
   // Without the page, nobody would notice that the process lags.
   if (report.ready && status.ok() &&

@@ -11,7 +11,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/environment.h"
@@ -22,6 +21,7 @@
 #include "daybook/base/trace.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/http/client.h"
+#include "daybook/http/internal/send_and_wait.h"
 #include "daybook/http/query.h"
 #include "daybook/observe/program_settings.h"
 #include "daybook/observe/trace_exporter.h"
@@ -66,23 +66,12 @@ absl::StatusOr<std::string> Send(http::Client& collector, const std::string& pat
   request.target = path;
   request.headers = {{"Content-Type", "application/json"}};
   request.body = std::move(message);
-  absl::Notification answered;
-  absl::StatusOr<std::string> answer;
-  collector.Send(std::move(request), [&](absl::StatusOr<http::ClientResponse> response) {
-    if (!response.ok()) {
-      answer = response.status();
-    } else if (const int status = http::ToInt(response->status); status < 200 || status > 299) {
-      answer = absl::UnavailableError(absl::StrCat("the collector responded with status ", status));
-      if (const auto pause = http::RetryAfter(*response, kCollectorPauseMax)) {
-        answer = WithRetryAfter(answer.status(), *pause);
-      }
-    } else {
-      answer = std::move(response->body);
-    }
-    answered.Notify();
-  });
-  answered.WaitForNotification();
-  return answer;
+  DAYBOOK_ASSIGN_OR_RETURN(http::ClientResponse response, http::internal::SendAndWait(collector, std::move(request)));
+  const int status = http::ToInt(response.status);
+  if (status >= 200 && status <= 299) return std::move(response.body);
+  const absl::Status refused = absl::UnavailableError(absl::StrCat("the collector responded with status ", status));
+  const auto pause = http::RetryAfter(response, kCollectorPauseMax);
+  return pause ? WithRetryAfter(refused, *pause) : refused;
 }
 
 }  // namespace

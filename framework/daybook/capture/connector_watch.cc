@@ -14,7 +14,6 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
-#include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
 #include "daybook/base/hash.h"
@@ -23,6 +22,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/url.h"
 #include "daybook/http/client.h"
+#include "daybook/http/internal/send_and_wait.h"
 
 namespace daybook::capture {
 
@@ -212,13 +212,8 @@ struct ConnectorWatch::Impl {
 };
 
 std::vector<ConnectorReport> ConnectorWatch::Impl::Ask() {
-  absl::StatusOr<http::ClientResponse> response;
-  absl::Notification done;
-  client->Send({.target = absl::StrCat(path, kQuestion, query)}, [&](absl::StatusOr<http::ClientResponse> result) {
-    response = std::move(result);
-    done.Notify();
-  });
-  done.WaitForNotification();
+  const absl::StatusOr<http::ClientResponse> response =
+      http::internal::SendAndWait(*client, {.target = absl::StrCat(path, kQuestion, query)});
   retry_after = absl::ZeroDuration();
   if (response.ok()) retry_after = http::RetryAfter(*response, absl::Minutes(1)).value_or(retry_after);
   absl::Status failed = response.status();

@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
-#include "absl/synchronization/notification.h"
 #include "daybook/base/status.h"
 #include "daybook/capture/replay.h"
 #include "daybook/http/admin_access.h"
 #include "daybook/http/client.h"
+#include "daybook/http/internal/send_and_wait.h"
 
 namespace daybook::capture {
 
@@ -44,13 +44,8 @@ absl::StatusOr<std::string> Ask(const GatewayPage& page) {
   DAYBOOK_ASSIGN_OR_RETURN(const http::ClientOptions options, http::AdminClientOptions(address));
   DAYBOOK_ASSIGN_OR_RETURN(const http::HeaderList headers, http::AdminHeaders());
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<http::Client> client, http::Client::Start(options));
-  absl::Notification answered;
-  absl::StatusOr<http::ClientResponse> response = absl::UnknownError("");
-  client->Send({.target = page.path, .headers = headers}, [&](absl::StatusOr<http::ClientResponse> answer) {
-    response = std::move(answer);
-    answered.Notify();
-  });
-  answered.WaitForNotification();
+  absl::StatusOr<http::ClientResponse> response =
+      http::internal::SendAndWait(*client, {.target = page.path, .headers = headers});
   if (response.ok() &&
       (response->status == http::StatusCode::kUnauthorized || response->status == http::StatusCode::kForbidden)) {
     return absl::PermissionDeniedError(

@@ -2,7 +2,6 @@
 
 #include <boost/json.hpp>
 #include <filesystem>
-#include <future>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -13,6 +12,7 @@
 #include "daybook/base/status.h"
 #include "daybook/http/admin_access.h"
 #include "daybook/http/client.h"
+#include "daybook/http/internal/send_and_wait.h"
 
 namespace daybook::tool {
 
@@ -40,17 +40,10 @@ absl::Status NotAdmin(const std::string& address) {
       "the server at ", address, " is not the admin address of a service: look for admin_address in its settings"));
 }
 
-absl::StatusOr<http::ClientResponse> SendOnce(http::Client& client, http::ClientRequest request) {
-  std::promise<absl::StatusOr<http::ClientResponse>> answered;
-  client.Send(std::move(request),
-              [&answered](absl::StatusOr<http::ClientResponse> response) { answered.set_value(std::move(response)); });
-  return answered.get_future().get();
-}
-
 // Follows Retry-After. After status 503 a change may have been executed, so only reads are repeated then.
 absl::StatusOr<http::ClientResponse> Send(http::Client& client, const http::ClientRequest& request) {
   for (absl::Duration left = kPausesMax;;) {
-    absl::StatusOr<http::ClientResponse> response = SendOnce(client, request);
+    absl::StatusOr<http::ClientResponse> response = http::internal::SendAndWait(client, request);
     if (!response.ok()) return response;
     const std::optional<absl::Duration> pause = http::RetryAfter(*response, absl::InfiniteDuration());
     const bool is_safe = request.method == http::Method::kGet || response->status == http::StatusCode::kTooManyRequests;

@@ -1,7 +1,5 @@
 #include "daybook/auth/internal/provider_client.h"
 
-#include <future>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -10,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/local_only.h"
 #include "daybook/base/status.h"
+#include "daybook/http/internal/send_and_wait.h"
 
 namespace daybook::auth::internal {
 namespace {
@@ -85,12 +84,8 @@ absl::StatusOr<std::string> ProviderClient::Get(const std::string& url) {
 }
 
 absl::StatusOr<http::ClientResponse> ProviderClient::GetOnce(const std::string& url) {
-  using Result = absl::StatusOr<http::ClientResponse>;
-  const auto promise = std::make_shared<std::promise<Result>>();
-  std::future<Result> future = promise->get_future();
-  Send(url, {.headers = {{"Accept", "application/json, application/jwk-set+json"}}},
-       [promise](Result result) { promise->set_value(std::move(result)); });
-  Result response = future.get();
+  absl::StatusOr<http::ClientResponse> response =
+      http::internal::SendAndWait(*this, {.headers = {{"Accept", "application/json, application/jwk-set+json"}}}, url);
   if (!response.ok()) {
     const bool is_tls = http::FailureReason(response.status()) == "TLS_FAILED";
     return Annotate(response.status(), is_tls ? url + " (a private CA needs --oidc_ca_file)" : url);

@@ -20,6 +20,7 @@
 #include "absl/strings/strip.h"
 #include "absl/synchronization/notification.h"
 #include "daybook/http/internal/proxy.h"
+#include "daybook/http/internal/send_and_wait.h"
 #include "daybook/http/tests/fixture.h"
 #include "daybook/http/tests/scripted_server.h"
 
@@ -39,19 +40,8 @@ extern "C" int getaddrinfo(const char* name, const char* service, const addrinfo
 namespace daybook::http {
 namespace {
 
+using internal::SendAndWait;
 using ::testing::HasSubstr;
-
-// Sends one request and waits for its result.
-absl::StatusOr<ClientResponse> Ask(Client& client, ClientRequest request) {
-  absl::Notification done;
-  absl::StatusOr<ClientResponse> result = absl::UnknownError("no answer");
-  client.Send(std::move(request), [&](absl::StatusOr<ClientResponse> response) {
-    result = std::move(response);
-    done.Notify();
-  });
-  EXPECT_TRUE(done.WaitForNotificationWithTimeout(absl::Seconds(30)));
-  return result;
-}
 
 class ClientTest : public ServerFixture {
  protected:
@@ -68,7 +58,7 @@ class ClientTest : public ServerFixture {
   absl::StatusOr<ClientResponse> Get(std::string target) {
     ClientRequest request;
     request.target = std::move(target);
-    return Ask(*client_, std::move(request));
+    return SendAndWait(*client_, std::move(request));
   }
   // The result of a server that says these very bytes and then closes.
   absl::StatusOr<ClientResponse> AnswerTo(std::string bytes, ClientOptions options = {}) {
@@ -95,7 +85,7 @@ TEST_F(ClientTest, CarriesMethodTargetHeadersAndBodyBothWays) {
   request.target = "/echo/a%20b?x=1&x=2";
   request.headers = {{"X-Many", "one"}, {"X-Many", "two"}};
   request.body = std::string("\0binary\r\n\xff", 10);
-  const auto response = Ask(*client_, request);
+  const auto response = SendAndWait(*client_, request);
   ASSERT_TRUE(response.ok()) << response.status();
   EXPECT_EQ(response->status, StatusCode::kCreated);
   EXPECT_EQ(response->body, request.body);
@@ -120,7 +110,7 @@ TEST_F(ClientTest, AHeaderOrTargetCannotBreakOutOfItsLine) {
   ClientRequest request;
   request.target = "/x?a b\r\nBad: 1";
   request.headers = {{"X-One", "1\r\nBad: 1"}};
-  const auto response = Ask(*client_, request);
+  const auto response = SendAndWait(*client_, request);
   ASSERT_TRUE(response.ok()) << response.status();
   EXPECT_EQ(response->Header("X-Bad"), "none");
   EXPECT_EQ(response->body, "a+b++Bad:+1");
@@ -192,7 +182,7 @@ TEST_F(ClientTest, ATimeLimitEndsTheRequestWaitingOrNotAndClosesItsConnection) {
   ClientRequest last;
   last.target = "/x";
   last.timeout = absl::Seconds(20);
-  EXPECT_TRUE(Ask(*client_, std::move(last)).ok());
+  EXPECT_TRUE(SendAndWait(*client_, std::move(last)).ok());
 }
 
 TEST_F(ClientTest, AClosedIdleConnectionIsReplaced) {
@@ -231,7 +221,7 @@ TEST_F(ClientTest, APostIsNeverSentTwice) {
   ASSERT_TRUE(Get("/").ok());
   ClientRequest post;
   post.method = Method::kPost;
-  EXPECT_EQ(Ask(*client_, post).status().code(), absl::StatusCode::kUnavailable);
+  EXPECT_EQ(SendAndWait(*client_, post).status().code(), absl::StatusCode::kUnavailable);
   EXPECT_EQ(client_->stats().requests_retried, 0);
 }
 
@@ -297,7 +287,7 @@ TEST_F(ClientTest, ADeadAddressOfANameDoesNotBlockTheNext) {
     ClientOptions options;
     options.address = absl::StrCat(name, ":", server_->port());
     options.connect_timeout = limit;
-    return Ask(**Client::Start(options), {}).status();
+    return SendAndWait(**Client::Start(options), {}).status();
   };
   for (const char* const name : {"2.1.test", "2.3.1.test", "1.2.test"}) {
     EXPECT_EQ(get(name, absl::Seconds(5)), absl::OkStatus()) << name;
@@ -327,7 +317,7 @@ TEST_F(ClientTest, AHeadRequestHasNoBodyWhateverItsLength) {
   ConnectTo(scripted);
   ClientRequest request;
   request.method = Method::kHead;
-  const auto response = Ask(*client_, request);
+  const auto response = SendAndWait(*client_, request);
   ASSERT_TRUE(response.ok()) << response.status();
   EXPECT_EQ(response->body, "");
   EXPECT_EQ(response->Header("Content-Length"), "700");
@@ -397,6 +387,17 @@ TEST_F(ClientTest, StopEndsEveryRequestOnceAndIsIdempotent) {
   absl::MutexLock lock(&mu);
   EXPECT_EQ(codes, std::vector<absl::StatusCode>(10, absl::StatusCode::kCancelled));
   EXPECT_EQ(Get("/hold").status().code(), absl::StatusCode::kCancelled);
+}
+
+TEST_F(ClientTest, StopReleasesACallerThatWaits) {
+  router_.Add(Method::kGet, "/hold", gate_.Holding());
+  Start();
+  Connect();
+  const std::jthread stopping([&] {
+    EXPECT_TRUE(gate_.Await(1));
+    client_->Stop();
+  });
+  EXPECT_EQ(SendAndWait(*client_, {.target = "/hold"}).status().code(), absl::StatusCode::kCancelled);
 }
 
 TEST_F(ClientTest, StopEndsItThoughALookAtIdleConnectionsIsDueAtThatMoment) {
@@ -488,7 +489,7 @@ class ProxyTest : public ClientTest {
     options.connect_timeout = absl::Seconds(10);
     const auto client = Client::Start(options);
     if (!client.ok()) return client.status();
-    return Ask(**client, {});
+    return SendAndWait(**client, {});
   }
   // Answers with the head of the request.
   static void Mirror(int socket) {
@@ -642,9 +643,9 @@ TEST_F(ClientTest, AResetDirectlyAfterAResponseDoesNotFailTheNextPost) {
     ClientRequest post;
     post.method = Method::kPost;
     post.target = "/";
-    ASSERT_EQ(Ask(*client_, post).status(), absl::OkStatus());
+    ASSERT_EQ(SendAndWait(*client_, post).status(), absl::OkStatus());
     reset.WaitForNotification();
-    ASSERT_EQ(Ask(*client_, post).status(), absl::OkStatus());
+    ASSERT_EQ(SendAndWait(*client_, post).status(), absl::OkStatus());
   }
 }
 

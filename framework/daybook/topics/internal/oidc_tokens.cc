@@ -4,7 +4,6 @@
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
-#include <future>
 #include <memory>
 #include <utility>
 
@@ -14,6 +13,7 @@
 #include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 #include "daybook/base/url.h"
+#include "daybook/http/internal/send_and_wait.h"
 #include "daybook/http/query.h"
 
 namespace daybook::topics::internal {
@@ -52,12 +52,8 @@ absl::Status IssuerRefusal(int status, const std::string& code) {
 }
 
 absl::StatusOr<bus::KafkaToken> RequestToken(http::Client& client, http::ClientRequest request) {
-  std::promise<absl::StatusOr<http::ClientResponse>> promise;
-  auto done = promise.get_future();
-  client.Send(std::move(request), [promise = std::move(promise)](absl::StatusOr<http::ClientResponse> result) mutable {
-    promise.set_value(std::move(result));
-  });
-  DAYBOOK_ASSIGN_OR_RETURN(const http::ClientResponse response, done.get());
+  DAYBOOK_ASSIGN_OR_RETURN(const http::ClientResponse response,
+                           http::internal::SendAndWait(client, std::move(request)));
   boost::system::error_code malformed;
   const boost::json::value body = boost::json::parse(response.body, malformed);
   bus::KafkaToken token{IssuerField(body, "access_token"), kUnstatedTokenLifetime};

@@ -9,7 +9,6 @@
 #include "daybook/app/json_text.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/base/strings.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 
@@ -141,9 +140,7 @@ void ExposeDataDirectory(const DataDirectory& directory, observe::Metrics& metri
 }
 
 std::string ToJson(const DataDirectory& directory) {
-  std::string out = "{\"path\":";
-  AppendJsonString(ReplaceInvalidUtf8(directory.path), out);
-  return absl::StrCat(out, ",\"new\":", directory.is_new ? "true" : "false", "}");
+  return absl::StrCat("{\"path\":", QuotedJson(directory.path), ",\"new\":", directory.is_new ? "true" : "false", "}");
 }
 
 }  // namespace daybook::app

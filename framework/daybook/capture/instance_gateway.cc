@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/app/json_text.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/store/memory/memory_key_value.h"
@@ -45,8 +46,8 @@ class PrintingSink final : public cdc::CommandSink {
 
   absl::Status Publish(const cdc::Command& command, Done done) override {
     DAYBOOK_ASSIGN_OR_RETURN(const std::string json, CommandJson(command));
-    *out_ << "{\"command_id\":\"" << command.id.ToString() << "\",\"stream\":\"" << command.stream.text()
-          << "\",\"type\":\"" << command.type << "\",\"command\":" << json << "}\n";
+    *out_ << "{\"command_id\":\"" << command.id.ToString() << "\",\"stream\":" << app::QuotedJson(command.stream.text())
+          << ",\"type\":\"" << command.type << "\",\"command\":" << json << "}\n";
     done(absl::OkStatus());
     return absl::OkStatus();
   }

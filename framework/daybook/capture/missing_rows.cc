@@ -62,9 +62,12 @@ absl::StatusOr<RowName> ParseRow(const cdc::Catalog& catalog, const std::string&
 
 Deletion DeletionOf(const cdc::Table& table, std::string key, std::uint64_t lsn) {
   const std::size_t point = table.name.find('.');
-  return {std::move(key),
-          absl::StrCat(R"({"op":"d","before":null,"after":null,"source":{"schema":")", table.name.substr(0, point),
-                       R"(","table":")", table.name.substr(point + 1), R"(","snapshot":"false","lsn":)", lsn, "}}")};
+  const boost::json::object source = {{"schema", table.name.substr(0, point)},
+                                      {"table", table.name.substr(point + 1)},
+                                      {"snapshot", "false"},
+                                      {"lsn", lsn}};
+  const boost::json::object change = {{"op", "d"}, {"before", nullptr}, {"after", nullptr}, {"source", source}};
+  return {std::move(key), boost::json::serialize(change)};
 }
 
 }  // namespace

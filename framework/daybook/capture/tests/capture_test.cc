@@ -6,6 +6,7 @@
 
 #include <fstream>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "daybook/app/tests/parcel.h"
 #include "daybook/base/config.h"
 #include "daybook/bus/internal/direct_capture.h"
+#include "daybook/capture/instance_gateway.h"
 #include "daybook/capture/tests/parcel_database.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/runtime/last_recorded_at.h"
@@ -77,6 +79,18 @@ TEST_F(CaptureTest, RecordedRowsBecomeAggregatesOfTheApp) {
   const auto recorded = bus::internal::DirectCapture::Read(engine->store()).value();
   EXPECT_EQ(recorded.actor, Depot().actor());
   EXPECT_EQ(recorded.until, runtime::LastRecordedAt(engine->store()).value());
+}
+
+TEST_F(CaptureTest, ADryRunEscapesAStreamsKey) {
+  const std::string file = directory_.path() + "/records.ndjson";
+  std::ofstream(file) << Inserted(0, "client", R"({"id":1,"code":"ACME"})")
+                      << Inserted(1, "address", R"({"id":5,"city":"Riga"})")
+                      << Inserted(2, "parcel", R"({"id":7,"client_id":1,"address_id":5})");
+  Database database = Depot();
+  database.mappings = [](const std::string&) { return Depot().mappings(R"(a"b\c)"); };
+  std::ostringstream printed;
+  ASSERT_EQ(DryRun({.database = &database, .instance = "north"}, file, printed), absl::OkStatus());
+  EXPECT_THAT(printed.str(), HasSubstr(R"(","stream":"parcel/a\"b\\c-7","type":")"));
 }
 
 TEST_F(CaptureTest, BrokersAreAcceptedIfAnyRoleUsesThem) {

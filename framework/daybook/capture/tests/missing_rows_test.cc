@@ -55,6 +55,14 @@ TEST(MissingRowsTest, KeysHaveTheConnectorsForm) {
   EXPECT_EQ(deletions->front().key, R"({"a":3,"b":4,"c":"1970-01-01T00:00:00.000005Z","d":true})");
 }
 
+TEST(MissingRowsTest, ADeletionEscapesItsTablesName) {
+  const cdc::Table table = {R"(a\b.c"d)", {{"id"}}, {"id"}};
+  const auto deletions = DeletionsOf(*cdc::Catalog::Make({table}, {}), {table.name + " 1"}, 7);
+  ASSERT_EQ(deletions.status(), absl::OkStatus());
+  EXPECT_EQ(deletions->front().value, R"({"op":"d","before":null,"after":null,)"
+                                      R"("source":{"schema":"a\\b","table":"c\"d","snapshot":"false","lsn":7}})");
+}
+
 TEST(MissingRowsTest, TheirDeletionsGoToTheReplayTopicChildrenFirst) {
   const std::unique_ptr<bus::Bus> memory = bus::NewMemoryBus();
   const auto missing = *ReadMissingRows(Depot(), StatusJson(Status(cdc::SnapshotCheck::Stage::kChecked)));

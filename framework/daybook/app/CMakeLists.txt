@@ -13,7 +13,7 @@ daybook_module(app
           conditions.cc data_directory.cc data_wait.cc edge_settings.cc edges.cc engine.cc extension.cc first_load.cc
           health_watch.cc history.cc host.cc identifiers.cc json_calls.cc key_reuse.cc long_reads.cc operation.cc
           parked_letters.cc pipeline.cc process_watch.cc read_model_status.cc schedule.cc schemas.cc settings.cc
-          settings_for_tests.cc state_page.cc ticks.cc tracing.cc verify.cc write_head.cc app_start.cc embedded.cc
+          settings_for_tests.cc ticks.cc tracing.cc verify.cc write_head.cc app_start.cc embedded.cc
           embedded_calls.cc admin_settings.cc
           internal/metrics/answer_metrics.cc internal/metrics/lag_board.cc internal/metrics/partition_metrics.cc
           internal/metrics/process_metrics.cc
@@ -22,7 +22,7 @@ daybook_module(app
           internal/json/flat_json.cc
           internal/admin/admin_server.cc internal/admin/dead_letter_pages.cc internal/admin/event_page.cc
           internal/admin/html_text.cc internal/admin/local_only.cc internal/admin/model_pages.cc
-          internal/admin/admin_protection.cc
+          internal/admin/admin_protection.cc internal/admin/state_page.cc
           internal/restart_watch.cc internal/role_settings.cc internal/roles.cc internal/service_parts.cc
           internal/admin/console_routes.cc internal/admin/process_routes.cc internal/admin/status_registry.cc
           internal/admin/upcast_page.cc internal/base64.cc internal/admin/operator_gate.cc

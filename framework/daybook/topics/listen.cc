@@ -137,7 +137,11 @@ ReceivedEvent ReceivedEventOf(const bus::Record& record, const std::string& orig
   event.revision = decoded->revision;
   event.position = decoded->position;
   event.partition = decoded->partition;
-  event.lane = absl::StrCat("log:", std::string(record.topic), "/", record.partition.value());
+  // An archive replays any selection of events, so a low position does not show that the topic had the event before.
+  if (std::ranges::find(record.headers, std::string_view("ce_replay"), &bus::Header::name) == record.headers.end()) {
+    event.lane = absl::StrCat("log:", std::string(record.topic), "/", record.partition.value(), "/",
+                              std::string(event.stream.category()), "/", event.partition.value());
+  }
   event.metadata = std::move(decoded->metadata);
   return event;
 }

@@ -33,7 +33,7 @@ struct ReceivedEvent {
   // Set for another producer's event. `position` and `recorded_at` are then those of its record in `lane`, which is a
   // partition of a topic or of an archive.
   std::optional<CloudEventContext> foreign;
-  std::string lane;  // also set for a Daybook event from a topic, where positions rise within it
+  std::string lane;  // also set for a Daybook event that its publisher sent; positions rise within it
 };
 
 // Sets what follows from the event itself, and is therefore equal on a topic and in an archive.

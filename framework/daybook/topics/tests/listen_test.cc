@@ -125,6 +125,31 @@ TEST_F(TopicListenTest, TheOldEventsOfAnotherSourcesTopicAreNoRepeats) {
   accounts_.AwaitDeposits("b", "1");
 }
 
+TEST_F(TopicListenTest, AnArchivesReplayOfEarlierEventsIsNoRepeat) {
+  constexpr char kRefillTopic[] = "refill";
+  accounts_.configure = [this](app::EngineOptions& options) { options.clock = &clock_; };
+  tabs_.Order("a", 1);
+  tabs_.Order("b", 2);
+  Publish();
+  absl::StatusOr<bus::RecordBatch> tail;
+  ASSERT_TRUE(Eventually([&] {
+    tail = bus::ReadTail(*bus_, {kTabsTopic, bus::BusPartition(0)}, 2, kBusTimeout);
+    return tail.ok() && tail->records().size() == 2;
+  }));
+  clock_.Advance(absl::Hours(200));
+  ASSERT_EQ(bus_->admin().CreateTopic({.topic = kRefillTopic}, kBusTimeout), absl::OkStatus());
+  accounts_.Start(topics::Listen<OnTabs>(*bus_, {kRefillTopic}));
+  const auto replay = [&](const bus::Record& record) {
+    std::vector<bus::Header> headers(record.headers.begin(), record.headers.end());
+    headers.push_back({"ce_replay", "refill"});
+    Send({.topic = kRefillTopic, .key = record.key, .value = record.value, .headers = headers});
+  };
+  replay(tail->records().back());
+  accounts_.AwaitCount("events", "handled", 1);
+  replay(tail->records().front());
+  accounts_.AwaitDeposits("a", "1");
+}
+
 TEST_F(TopicListenTest, TheLogNamesATypeThatTheListenerSkips) {
   Publish();
   ASSERT_TRUE(tabs_.engine->executor<Tab>().ExecuteAndWait("a", pb::Settle(), {}).ok());

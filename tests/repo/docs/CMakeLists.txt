@@ -31,9 +31,12 @@ if(TARGET beneficiary::commands)
 endif()
 if(TARGET payee_service)
   daybook_add_protos(docs_guides_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto
-    PROTOS shop/v1/customer.proto shop/v1/events.proto)
-  daybook_test(docs_guides_test SOURCES guides_test.cc
-    DEPS docs_guides_proto daybook::app daybook::http_testing daybook::testing)
+    PROTOS recipes/v1/corrections.proto recipes/v1/periods.proto recipes/v1/retention.proto shop/v1/customer.proto
+           shop/v1/events.proto
+    DEPS daybook::proto)
+  daybook_test(docs_guides_test SOURCES guides_test.cc recipes/recipes_test.cc
+    DEPS docs_guides_proto daybook::app daybook::erasure daybook::http_testing daybook::subscriptions daybook::testing)
+  target_include_directories(docs_guides_test PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_definitions(docs_guides_test PRIVATE
     RECORDED_SCHEMAS="${CMAKE_CURRENT_SOURCE_DIR}/proto/recorded.textproto")
 endif()

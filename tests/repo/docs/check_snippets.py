@@ -19,6 +19,10 @@ SNIPPET = re.compile(r"<!-- snippet (\S+)(?: (\S+))? -->\n```(\w*)\n(.*?)^```$",
 ANNOUNCED = re.compile(r"<!-- snippet ")
 TEST = re.compile(r"`(\w+(?:Test|Spec))\.(\w*)(\*?)`")  # also `Suite.Beginning*`, `Suite.*`
 LINK = re.compile(r"(?<!!)\[[^\]]+\]\(([^)\s]+)\)|!\[[^\]]*\]\(([^)\s]+)\)")
+HISTORY = re.compile(r"\breleases?\s+\d\.\d|\b(?:Daybook|before|since|from|until|up to|than)\s+0\.\d+\.\d+(?!\.\d)"
+                     r"|\b(?:earlier|older)\s+releases\s+(?:did|had|were|cannot|\w+ed)\b", re.IGNORECASE)
+MAY_HAVE_HISTORY = ("CHANGELOG.md", "CONTRIBUTING.md", "docs/operate/upgrade.md", "docs/reference/compatibility.md",
+                    "docs/internals/formats/")
 
 
 class DocError(Exception):
@@ -114,6 +118,13 @@ def missing_tests(text, root):
             yield f"there is no test {wanted}{star}"
 
 
+def history(path, text):
+    """Remarks about older releases, which would make every reader learn the product's past."""
+    if not path.startswith(MAY_HAVE_HISTORY):
+        for remark in HISTORY.findall(text):
+            yield f'"{" ".join(remark.split())}" belongs in docs/operate/upgrade.md'
+
+
 def check(file, root, update):
     text = file.read_text("utf-8")
     problems = []
@@ -127,7 +138,8 @@ def check(file, root, update):
             print(f"updated {file}")
         else:
             problems.append("a snippet differs from the code: ./dev docs --update")
-    return [*problems, *broken_links(file, renewed), *missing_tests(renewed, root)]
+    path = file.relative_to(root).as_posix()
+    return [*problems, *broken_links(file, renewed), *missing_tests(renewed, root), *history(path, renewed)]
 
 
 def missing_in_index(root):

@@ -61,6 +61,12 @@ class SnippetsTest(unittest.TestCase):
         for bad in ["[gone](gone.md)\n", "# A\n[here](#b)\n", "![picture](gone.svg)\n"]:
             self.assertEqual(self.run_on(bad)[0], 1, bad)
 
+    def test_only_the_upgrade_page_speaks_of_older_releases(self):
+        self.assertEqual(self.run_on("Each release takes from 0.3 seconds, at 127.0.0.1, with tephra 0.4.1.\n")[0], 0)
+        for bad in ["Before 0.3.0, it failed.", "It works since\n0.4.0.", "Release 0.4 waits.", "Older releases did."]:
+            self.assertEqual(self.run_on(bad)[0], 1, bad)
+            self.assertEqual(list(check_snippets.history("docs/operate/upgrade.md", bad)), [])
+
     def test_a_test_that_is_named_exists(self):
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder)

@@ -173,7 +173,7 @@ inline daybook::App MakeService(daybook::erasure::SweepOptions sweep) {
   app.OwnedBy("client_id");
   app.Add<Client>().Add<Contact>();
   // [outbox]
-  app.Outbox<Retention, Client>().AcrossOwners();
+  app.Outbox<Retention, Client>();
   // [outbox]
   app.With(daybook::erasure::Sweep(std::move(sweep)));
   app.Project<Clients, Client>().View<Clients, v1::ClientState>("/clients/{id}");

@@ -1,6 +1,7 @@
 #include "daybook/app/internal/engine/held_saga.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -16,6 +17,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/runtime/internal/load_state.h"
 #include "daybook/v1/process.pb.h"
 #include "daybook/v1/saga.pb.h"
 
@@ -47,7 +49,8 @@ absl::StatusOr<runtime::CommandOutcome> EarlierOutcomeOrRefusal(Engine& engine, 
 class HeldSender {
  public:
   // `saga` is nullopt for an outbox, whose instances have the keys of their aggregates.
-  HeldSender(Engine& engine, std::optional<SagaPart> saga, std::vector<std::string> starters)
+  // `starters` has the default state of each aggregate that can trigger it, by category.
+  HeldSender(Engine& engine, std::optional<SagaPart> saga, std::map<std::string, const Message*> starters)
       : engine_(engine), saga_(std::move(saga)), starters_(std::move(starters)) {}
 
   absl::Status operator()(const StreamId& process, const bus::BusCommand& command, runtime::CommandOptions options,
@@ -76,10 +79,23 @@ class HeldSender {
     Revision revision;
   };
 
+  // Also loads a state that a restore withholds, because the held command may be the one that repeats the erasure.
+  // Such a state has no personal values.
+  absl::StatusOr<std::unique_ptr<Message>> Load(const StreamId& stream, const Message& empty) const {
+    Commander& commander = engine_.commander(stream.category());
+    absl::StatusOr<std::unique_ptr<Message>> state = commander.Load(stream.key());
+    if (ReasonOf(state.status()) != "ERASURES_MISSING" || commander.ops() == nullptr) return state;
+    DAYBOOK_ASSIGN_OR_RETURN(const auto loaded,
+                             runtime::internal::LoadState(engine_.store(), *commander.ops(), stream));
+    std::unique_ptr<Message> withheld(empty.New());
+    if (!withheld->ParseFromString(commander.ops()->SerializeState(*loaded.state))) return state;
+    return withheld;
+  }
+
   // Returns the aggregates that may have started the run: exactly one, unless release 0.3.0 began it.
   absl::StatusOr<std::vector<Trigger>> TriggersOf(const StreamId& process) const {
-    if (!saga_) return std::vector<Trigger>{{StreamId(starters_.front(), process.key()), Revision(1)}};
-    DAYBOOK_ASSIGN_OR_RETURN(const auto instance, engine_.commander(saga_->category).Load(process.key()));
+    if (!saga_) return std::vector<Trigger>{{StreamId(starters_.begin()->first, process.key()), Revision(1)}};
+    DAYBOOK_ASSIGN_OR_RETURN(const auto instance, Load(process, v1::ProcessState::default_instance()));
     v1::SagaState state;
     if (!state.ParseFromString(static_cast<const v1::ProcessState&>(*instance).state())) {
       return absl::DataLossError("its state is damaged");
@@ -87,7 +103,7 @@ class HeldSender {
     std::string_view key = process.key();
     if (!saga_->is_cancellable) key = key.substr(0, key.rfind('/'));
     std::vector<Trigger> triggers;
-    for (const std::string& category : starters_) {
+    for (const auto& [category, empty] : starters_) {
       if (state.run().sources().empty()) {
         triggers.push_back({StreamId(category, key), Revision(1)});
       } else if (const auto& source = state.run().sources(0); source.stream().starts_with(category + "/")) {
@@ -105,8 +121,11 @@ class HeldSender {
     for (const auto& [stream, revision] : triggers) {
       DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, engine_.store().Head(stream));
       if (head.revision < revision) continue;
-      DAYBOOK_ASSIGN_OR_RETURN(const auto state, engine_.commander(stream.category()).Load(stream.key()));
-      owners.insert(ClientOf(*state, engine_.access().OwnerRuleOf(stream.category()).owner_field));
+      DAYBOOK_ASSIGN_OR_RETURN(const auto state, Load(stream, *starters_.at(std::string(stream.category()))));
+      const std::string owner = ClientOf(*state, engine_.access().OwnerRuleOf(stream.category()).owner_field);
+      // The owner may be a personal value that is withheld. The command must then wait, and not be rejected.
+      if (owner.empty()) DAYBOOK_RETURN_IF_ERROR(engine_.commander(stream.category()).Load(stream.key()).status());
+      owners.insert(owner);
     }
     if (owners.empty() && !triggers.empty()) return absl::UnavailableError("this replica lacks the saga's trigger");
     if (owners.size() != 1 || owners.contains("")) return ClientSet();
@@ -115,7 +134,7 @@ class HeldSender {
 
   Engine& engine_;
   std::optional<SagaPart> saga_;
-  std::vector<std::string> starters_;
+  std::map<std::string, const Message*> starters_;
 };
 
 }  // namespace
@@ -124,8 +143,8 @@ absl::Status HoldProcesses(const ServiceParts& parts, Engine& engine) {
   for (const ProcessReach& process : parts.reaches) {
     if (!IsHeld(parts, process)) continue;
     DAYBOOK_RETURN_IF_ERROR(CheckCanBeHeld(parts, process));
-    std::vector<std::string> starters;
-    for (const AggregatePart* const trigger : TriggersOf(parts, process)) starters.push_back(trigger->category);
+    std::map<std::string, const Message*> starters;
+    for (const AggregatePart* const one : TriggersOf(parts, process)) starters[one->category] = one->fold.empty;
     engine.processes().SendCommandsThrough(process.category, HeldSender(engine, process.saga, std::move(starters)));
   }
   return absl::OkStatus();

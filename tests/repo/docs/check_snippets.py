@@ -155,9 +155,9 @@ def missing_in_index(root):
 
 
 def documents(root):
-    patterns = ("*.md", "framework/README.md", "framework/python/README.md", "docs/**/*.md", "examples/*/README.md",
+    patterns = ("*.md", "*/README.md", "framework/python/README.md", "docs/**/*.md", "examples/*/README.md",
                 "examples/*/docs/*.md")
-    return [file for pattern in patterns for file in sorted(root.glob(pattern))]
+    return list(dict.fromkeys(file for pattern in patterns for file in sorted(root.glob(pattern))))
 
 
 def main(arguments, root=ROOT):

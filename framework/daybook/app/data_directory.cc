@@ -110,9 +110,10 @@ absl::StatusOr<std::vector<std::string>> EventLogsIn(const std::string& data_dir
   if (!layout.has_log) return DataLayout::ForNew(partitions).logs;
   const std::size_t there = layout.logs.size();
   if (there == partitions) return layout.logs;
-  return absl::FailedPreconditionError(absl::StrCat(
-      data_dir, " was created with ", there, there == 1 ? " partition" : " partitions", ", not ", partitions,
-      ". The number cannot be changed: start with ", there, ", or name a new data directory and keep this one"));
+  return absl::FailedPreconditionError(
+      absl::StrCat(data_dir, " was created with ", there, there == 1 ? " partition" : " partitions", ", not ",
+                   partitions, ". The number cannot be changed in place: start with ", there,
+                   ", or copy the data into a multiple of that, with --relocate_from and a new --data_dir"));
 }
 
 absl::Status CheckLog(Position end, NewDirectory if_new, DataDirectory& directory) {

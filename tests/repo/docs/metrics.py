@@ -24,8 +24,9 @@ REGISTERS = re.compile(r"\b(?:Get(?:Counter|Gauge|Histogram)|AddCallback)\(|\bFi
 HEAD = ("Metric", "Type", "Labels", "Meaning")
 # The section of the metrics in each file. The first match counts.
 SECTIONS = {
-    FRAMEWORK: {"app/answer": "HTTP and gRPC", "app/partition": "Commands", "app/(read_model|lag)": "Read models",
-                "app/process_metrics": "Process managers", "app/app_every": "Ticks", "app/|observe/": "General",
+    FRAMEWORK: {"app/.*answer": "HTTP and gRPC", "app/.*partition_metrics": "Commands",
+                "app/.*(read_model_status|lag_board)": "Read models", "app/.*process_metrics": "Process managers",
+                "app/app_every": "Ticks", "app/|observe/": "General",
                 "topics/cluster|cluster/": "Cluster", "topics/(internal/compat/)?command": "Command service",
                 "topics/internal/query/": "Query service", "capture/": "Change data capture",
                 "bus/|topics/": "Kafka clients", "subscriptions/": "Subscriptions", "erasure/": "Erasure",

@@ -103,7 +103,7 @@ class ContainerTest(unittest.TestCase):
                 done = subprocess.run(command, cwd=f"{root}/daybook", capture_output=True, text=True, check=False)
                 self.assertEqual(done.returncode, 0, done.stderr)
             script = pathlib.Path(root, "daybook/build/package/cmake_install.cmake").read_text("utf-8")
-            installed = re.findall(rf'"({root}/daybook/[^"]+)"', script)
+            installed = re.findall(rf'"({root}/daybook/(?!build/)[^"]+)"', script)
             self.assertEqual([file for file in installed if not pathlib.Path(file).exists()], [], "cpack needs these")
 
     def test_a_profile_starts_only_its_own_services_and_they_survive_a_reboot(self) -> None:

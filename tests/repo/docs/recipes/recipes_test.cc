@@ -226,7 +226,9 @@ class RetentionRecipeTest : public RecipeTest {
   using Client = retention::Client;
   using Contact = retention::Contact;
 
-  daybook::App Service() const { return retention::MakeService({absl::Hours(24), PathOf("register")}); }
+  daybook::App Service() const {
+    return retention::MakeService(daybook::erasure::Sweep({absl::Hours(24), PathOf("register")}));
+  }
 
   template <class A>
   static void Execute(daybook::app::Engine& engine, const std::string& key, typename A::Command command) {

@@ -3,6 +3,7 @@
 #define DAYBOOK_TESTS_REPO_DOCS_RECIPES_RETENTION_H_
 
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -168,14 +169,14 @@ struct Contacts : daybook::projection::States<Contact> {
   static constexpr std::string_view kName = "contacts.v1";
 };
 
-inline daybook::App MakeService(daybook::erasure::SweepOptions sweep) {
+inline daybook::App MakeService(std::unique_ptr<daybook::app::Extension> sweep = daybook::erasure::Sweep()) {
   daybook::App app({.name = "clients", .about = "Clients and their contacts.", .version = "1", .edition = 2027});
   app.OwnedBy("client_id");
   app.Add<Client>().Add<Contact>();
   // [outbox]
   app.Outbox<Retention, Client>();
   // [outbox]
-  app.With(daybook::erasure::Sweep(std::move(sweep)));
+  app.With(std::move(sweep));
   app.Project<Clients, Client>().View<Clients, v1::ClientState>("/clients/{id}");
   app.Project<Contacts, Contact>().View<Contacts, v1::ContactState>("/contacts/{id}");
   app.Command<Client, v1::RegisterClient>(Method::kPut, "/clients/{id}");

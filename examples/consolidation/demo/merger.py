@@ -23,6 +23,16 @@ FROM beneficiaries_beneficiary b JOIN clients_client c ON c.id = client_id
 LEFT JOIN core_address home ON home.id = address_id LEFT JOIN beneficiaries_regulatory r ON r.beneficiary_id = b.id
 """
 
+# These hold digits in some rows, so `plan` and `verify` ask whether they are keys.
+NOT_REFERENCES = ("core_address.floor", "core_bankaccount.account_number", "core_bankaccount.bank_identifier",
+                  "core_bankaccount.correspondent_account")
+# BOS declares all its unique values as constraints. Without a decision, `verify` also reports a column that happens to
+# be unique in each source, such as a rarely used apartment number.
+MAY_REPEAT = """
+SELECT table_name || '.' || column_name FROM information_schema.columns
+WHERE table_name ~ '^(core|beneficiaries)_' AND data_type LIKE 'character%'
+"""
+
 
 class Merger:
     """Starts everything except `tables`."""
@@ -38,8 +48,10 @@ class Merger:
             self.postgres.sql(f"CREATE DATABASE {bos.database} TEMPLATE {self.merged.database}")
             bos.seed(clients=4, beneficiaries=200, seed=seed + number)
         say("Reading the plan from uk, and starting a Debezium connector for each source.")
+        may_repeat = self.postgres.sql(MAY_REPEAT, self.sources[0].database).split()
         tables.write_plan(self.uris["uk"], "--tables=clients_*,core_*,beneficiaries_*",
-                          "--references=core_address.floor=none")
+                          "--references=" + ",".join(f"{column}=none" for column in NOT_REFERENCES),
+                          "--unique=" + ",".join(f"{column}=none" for column in may_repeat))
         self.connect = Connectors(broker, self.postgres, tables, {bos.instance: bos.database for bos in self.sources})
         running.callback(self.connect.remove)
         running.callback(tables.remove)

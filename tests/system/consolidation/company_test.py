@@ -15,7 +15,7 @@ SOURCES = ("north", "south")
 SELECTION = ("--skip_columns=person.tags",
              "--references=Sales.Order.Sold by=person,exotic.grid=none,sample.doc=none,"
              "Sales.Order.scan=none,sample.markup=none,sample.bytes=none,exotic.blobs=none,exotic.moods=none,"
-             "exotic.pair=none,exotic.ranges=none,sample.raw=none")
+             "exotic.pair=none,exotic.ranges=none,sample.raw=none,sample.ints=none,sample.bigs=none,sample.nums=none")
 
 # Follows every reference, and shows no translated key.
 CONTENTS = """

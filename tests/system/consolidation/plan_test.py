@@ -56,7 +56,7 @@ class PlanTest(TablesCase):
                 ("no rows", "shown")):
             self.assertRegex(said, f"{heading}.*:\n  public.{name}")
         self.assertRegex(said, r"note.clientId=public.clients .*\n.*note.ownerid=\?")
-        chosen = self.tables.attempt(*plan, "--references=note.clientId=clients,note.ownerid=none",
+        chosen = self.tables.attempt(*plan, "--references=note.clientId=clients,note.ownerid=none,note.scan=none",
                                      "--sequences=clients=spare")
         self.assertEqual(chosen.returncode, 0)
         self.assertNotRegex(chosen.stderr, "undeclared|no sequence|spare")

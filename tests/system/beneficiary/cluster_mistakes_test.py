@@ -94,8 +94,10 @@ class ClusterMistakesTest(unittest.TestCase):
 
     def assert_has_all(self, service: Service) -> None:
         for path, token in self.tokens.items():
-            status, _, body = service.request("GET", path, {"Consistency-Token": token})
-            self.assertEqual(status, 200, body)
+            # A read waits only for its own read model, and the list has another one.
+            for target in (path, f"/v1/clients/{CLIENT}/beneficiaries?limit=1"):
+                status, _, body = service.request("GET", target, {"Consistency-Token": token})
+                self.assertEqual(status, 200, body)
         self.assertEqual(names(service), sorted(self.written), data_fault("acknowledged writes are missing"))
 
     def start_two(self) -> list[Service]:

@@ -247,9 +247,9 @@ class HealthTest(unittest.TestCase):
 
     def test_the_dashboard_shows_something_everywhere(self):
         panels = json.loads((FOLDER / "dashboard.json").read_text("utf-8"))["panels"]
-        # This stack has no cluster. monitoring_test.py checks that the programs have the cluster's metrics.
+        # This stack has no cluster and no continuous backup. monitoring_test.py checks that those metrics exist.
         queries = {target["expr"] for panel in panels for target in panel["targets"]}
-        queries = {one for one in queries if "cluster_" not in one}
+        queries = {one for one in queries if "cluster_" not in one and "backup_" not in one}
         wait_until(lambda: all(self.prometheus.query(one) for one in queries), 60, 1)
         self.assertEqual([one for one in queries if not self.prometheus.query(one)], [])
 

@@ -129,7 +129,8 @@ class PackagesTest(unittest.TestCase):
 
     def test_the_packaged_chart_renders_as_its_sources_do(self) -> None:
         [packaged] = self.release.glob("daybook-*.tgz")
-        values = chart.SINGLE | {"monitoring": {"prometheusRule": True}}
+        values = chart.SINGLE | {"monitoring": {"podMonitor": True, "prometheusRule": True},
+                                 "networkPolicy": {"adminFrom": [{"podSelector": {}}]}}
         rendered = [kubernetes.helm(self.root.parent, "template", "accounts", one, values=values)
                     for one in (packaged, chart.CHART)]
         self.assertIn("- alert: ", rendered[0])

@@ -167,7 +167,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         ["conda", BENEFICIARY],
     ),
     "images": (
-        "a new project from the release's packages, in its dev container and as an image; needs root: 40 minutes",
+        "a new project from the release's packages, in its dev container and as an image; needs root: 30 minutes",
         "tests.repo.packaging.images_test",
         [],
     ),

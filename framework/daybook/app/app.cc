@@ -197,7 +197,8 @@ absl::Status Assembly::ReportExposures() const {
   if (settings.roles.Has(app::internal::ProcessRole::kConsumer) && !settings.edges.open_access &&
       app::internal::DeclaresRules(parts)) {
     Log(LogLevel::kWarning,
-        "the access rules do not apply to command topics, so whoever may write to them can send any command for any "
+        "the access rules do not apply to command topics, so any producer with write access can send any command for "
+        "any "
         "client. Restrict them with Kafka's ACLs");
   }
   return absl::OkStatus();

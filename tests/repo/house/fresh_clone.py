@@ -141,10 +141,10 @@ class FreshCloneTest(readme.ReadmeRequests):
         self.assertIn('"status":"STATUS_CLOSED"', "".join(responses))
 
 
-def steps_in(text: str) -> list[str]:
-    if unknown := set(text.split(",")) - set(STEPS):
-        raise argparse.ArgumentTypeError(f"there is no step {min(unknown)!r}: choose from {', '.join(STEPS)}")
-    return [step for step in STEPS if step in text.split(",")]
+def steps_in(text: str, known: tuple[str, ...] = STEPS) -> list[str]:
+    if unknown := set(text.split(",")) - set(known):
+        raise argparse.ArgumentTypeError(f"unknown step {min(unknown)!r}: choose from {', '.join(known)}")
+    return [step for step in known if step in text.split(",")]
 
 
 if __name__ == "__main__":

@@ -23,6 +23,7 @@ from stack.base import wait_until
 from tests import FIXTURES, ROOT
 from tests.data_fault import data_fault
 from tests.repo.docs.readme_requests_test import requests_of
+from tests.repo.house.fresh_clone import steps_in
 from tests.repo.packaging import buildah
 
 STEPS = ("release", "devcontainer", "project", "beneficiary")
@@ -95,7 +96,7 @@ class ImagesTest(unittest.TestCase):
 
     def create_project(self):
         build_sdk()
-        with buildah.container(SDK, {"/work": self.folder}, "/work") as sdk:
+        with buildah.container(SDK, {"/projects": self.folder}, "/projects") as sdk:
             sdk.shell(f"daybook new {self.project.name}")
 
     def check_project_builds_and_serves(self, container, path, *before):
@@ -128,12 +129,12 @@ class ImagesTest(unittest.TestCase):
     def test_release(self):
         subprocess.run([ROOT / "dev", "release"], check=True)
         base = buildah.debian(platform.freedesktop_os_release()["VERSION_CODENAME"])
-        with buildah.container(base, {"/release": ROOT / "build/dist", "/work": self.folder}) as system:
+        with buildah.container(base, {"/release": ROOT / "build/dist", "/projects": self.folder}) as system:
             system.shell("cd /release", "sha256sum --check SHA256SUMS", "apt-get update",
                          "apt-get install --yes --no-install-recommends ./libdaybook-dev_*.deb ./daybook_*.deb",
-                         f"daybook new /work/{self.project.name}")
+                         f"daybook new /projects/{self.project.name}")
             # With this PATH, CMake finds the package through the link /lib.
-            self.check_project_builds_and_serves(system, f"/work/{self.project.name}", "PATH=/bin:/usr/bin")
+            self.check_project_builds_and_serves(system, f"/projects/{self.project.name}", "PATH=/bin:/usr/bin")
 
     def test_devcontainer(self):
         self.create_project()
@@ -157,15 +158,10 @@ class ImagesTest(unittest.TestCase):
                          "--bos_instance=uk")
 
 
-def steps_in(text):
-    if unknown := set(text.split(",")) - set(STEPS):
-        raise argparse.ArgumentTypeError(f"there is no step {min(unknown)!r}: choose from {', '.join(STEPS)}")
-    return text.split(",")
-
-
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--steps", type=steps_in, default=STEPS, help=f"default: {','.join(STEPS)}")
+    parser.add_argument("--steps", type=lambda text: steps_in(text, STEPS), default=STEPS,
+                        help=f"default: {','.join(STEPS)}")
     parser.add_argument("--seed", help="not used: nothing here is random")
     steps = parser.parse_args().steps
     buildah.enter_mount_namespace()

@@ -155,7 +155,7 @@ AccessTable TableOfProcesses(const ServiceParts& parts) {
 AccessTable TableOfUncheckedInputs(const ProcessRoles& roles) {
   AccessTable table;
   if (roles.Has(ProcessRole::kConsumer)) {
-    table.emplace_back("command topics", "whoever Kafka lets write to them may send any command");
+    table.emplace_back("command topics", "any producer with write access may send any command");
   }
   if (roles.Has(ProcessRole::kListener) || roles.Has(ProcessRole::kTopicListener)) {
     table.emplace_back("listeners", "their commands may change every aggregate");

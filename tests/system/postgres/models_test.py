@@ -447,6 +447,7 @@ class SetupTest(Case):
             self.assertEqual(service.total(service.deposit("a", 1)), total)
         service.send("a", "describe", {"details": DETAILS})
         self.assertEqual(service.get("/wallet?id=a"), {"id": "a", "version": 21, "cents": 20, **DETAILS})
+        service.wait_caught_up()  # writes and tokens wait only for the served version, which is totals.v1
         self.assertEqual(self.sql("TABLE wallets_totals_v2.total"), "20|20", data_fault("statements were mixed up"))
         self.assertIn("wallet/b", str(service.admin("GET", "/models/totals.v1/parked")))
         leaked = subprocess.check_output([BINARIES / "psql", "-XAt", pooler.url("test"), "-c", "SHOW lock_timeout"])

@@ -26,11 +26,11 @@ LEFT JOIN core_address home ON home.id = address_id LEFT JOIN beneficiaries_regu
 # These hold digits in some rows, so `plan` and `verify` ask whether they are keys.
 NOT_REFERENCES = ("core_address.floor", "core_bankaccount.account_number", "core_bankaccount.bank_identifier",
                   "core_bankaccount.correspondent_account")
-# BOS declares all its unique values as constraints. Without a decision, `verify` also reports a column that happens to
-# be unique in each source, such as a rarely used apartment number.
+# BOS declares all its unique values as constraints. Without a decision, `verify` also reports a value or flag that
+# happens to be unique in each source, such as a rarely used apartment number, or a single deleted beneficiary.
 MAY_REPEAT = """
 SELECT table_name || '.' || column_name FROM information_schema.columns
-WHERE table_name ~ '^(core|beneficiaries)_' AND data_type LIKE 'character%'
+WHERE table_name ~ '^(clients|core|beneficiaries)_' AND column_name !~ '(^|_)id$|^client_ref$'
 """
 
 

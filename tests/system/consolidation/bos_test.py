@@ -9,6 +9,12 @@ from examples.consolidation.demo.merger import Merger
 from tests.data_fault import data_fault
 from tests.system.consolidation.case import TablesCase
 
+# Random data sometimes has these, and `verify` takes them for rules unless the plan decides otherwise.
+COINCIDENCES = """
+UPDATE beneficiaries_beneficiary SET is_deleted = (id = (SELECT min(id) FROM beneficiaries_beneficiary));
+UPDATE clients_client SET name = translate(id::text, '0123456789', 'abcdefghij')
+"""
+
 
 class BosTest(TablesCase):
     def kill_repeatedly(self, merger):
@@ -43,6 +49,8 @@ class BosTest(TablesCase):
                 finished.set()
             self.tables.start()
             writing.result()
+        for source in merger.sources:
+            merger.postgres.sql(COINCIDENCES, source.database)
         merger.resolve_and_verify()
         merged = merger.beneficiaries(merger.merged)
         self.assertGreater(len(merged), 300)

@@ -198,8 +198,7 @@ absl::Status Assembly::ReportExposures() const {
       app::internal::DeclaresRules(parts)) {
     Log(LogLevel::kWarning,
         "the access rules do not apply to command topics, so any producer with write access can send any command for "
-        "any "
-        "client. Restrict them with Kafka's ACLs");
+        "any client. Restrict them with Kafka's ACLs");
   }
   return absl::OkStatus();
 }

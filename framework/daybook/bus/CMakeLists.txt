@@ -35,7 +35,8 @@ daybook_module(bus_runtime
 # Topics on a Kafka cluster; librdkafka stays in this folder.
 daybook_module(kafka
   HEADERS kafka/kafka_bus.h
-  SOURCES kafka/kafka_bus.cc kafka/internal/attempt.cc kafka/internal/client.cc kafka/internal/connections.cc
+  SOURCES kafka/kafka_bus.cc kafka/internal/attempt.cc kafka/internal/client.cc
+          kafka/internal/client_log.cc kafka/internal/connections.cc
           kafka/internal/figures.cc kafka/internal/kafka_admin.cc
             kafka/internal/kafka_admin_groups.cc kafka/internal/kafka_consumer.cc
           kafka/internal/kafka_consumer_marks.cc kafka/internal/kafka_membership.cc kafka/internal/kafka_producer.cc

@@ -13,6 +13,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/kafka/internal/client_log.h"
 #include "daybook/bus/kafka/internal/figures.h"
 #include "daybook/bus/kafka/internal/rd_status.h"
 #include "daybook/bus/kafka/internal/tls_renewal.h"
@@ -35,18 +36,6 @@ void OnRdError(rd_kafka_t*, int error, const char* reason, void* opaque) noexcep
 int OnRdFigures(rd_kafka_t*, char* json, std::size_t size, void* opaque) noexcept {
   Client::Of(opaque).OnFigures(std::string_view(json, size));
   return 0;  // librdkafka frees it
-}
-
-void OnRdLog(const rd_kafka_t* client, int level, const char* facility, const char* text) noexcept {
-  constexpr int kSyslogError = 3;
-  constexpr int kSyslogWarning = 4;
-  const LogLevel as = level <= kSyslogError     ? LogLevel::kError
-                      : level <= kSyslogWarning ? LogLevel::kWarning
-                                                : LogLevel::kInfo;
-  Log(as, "librdkafka",
-      {{"client", std::string(rd_kafka_name(client))},
-       {"facility", std::string(facility)},
-       {"text", std::string(text)}});
 }
 
 // A broker's thread wakes up with the first record, and would take the processor from the thread that is about to give
@@ -94,7 +83,8 @@ rd_kafka_resp_err_t Client::OnRdNew(rd_kafka_t* client, const rd_kafka_conf_t*, 
   const Client& made = *static_cast<Client*>(self);
   const rd_kafka_resp_err_t error =
       rd_kafka_interceptor_add_on_broker_state_change(client, "daybook", OnRdConnection, made.connections_.get());
-  if (error != RD_KAFKA_RESP_ERR_NO_ERROR || made.role_ != Role::kProducer) return error;
+  if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return error;
+  if (made.role_ == Role::kConsumer) return ReportRejectedFetches(client, *made.connections_);
   return rd_kafka_interceptor_add_on_thread_start(client, "daybook", OnRdThreadStart, nullptr);
 }
 
@@ -107,7 +97,7 @@ absl::StatusOr<ConfHandle> Client::MakeConf(const Settings& settings) {
   rd_kafka_conf_set_opaque(conf.get(), this);
   rd_kafka_conf_set_error_cb(conf.get(), OnRdError);
   rd_kafka_conf_set_stats_cb(conf.get(), OnRdFigures);
-  rd_kafka_conf_set_log_cb(conf.get(), OnRdLog);
+  ForwardLog(conf.get());
   return conf;
 }
 

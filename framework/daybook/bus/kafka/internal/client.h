@@ -78,7 +78,7 @@ class Client {
   }
   // Whether an assigned partition has disappeared from the metadata since the last call.
   bool TakePartitionLost() { return has_lost_partition_.exchange(false); }
-  const Connections& connections() const { return *connections_; }
+  Connections& connections() const { return *connections_; }
 
   // The code of a fatal error; NO_ERROR if there is none.
   rd_kafka_resp_err_t fatal_error() const { return fatal_.load(std::memory_order_acquire); }

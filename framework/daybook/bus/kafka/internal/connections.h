@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <set>
+#include <string>
 #include <string_view>
 
 #include "absl/base/thread_annotations.h"
@@ -20,6 +21,11 @@ class Connections {
   // `state`: librdkafka's name for it. Brokers that have no id yet serve no records.
   void OnState(std::int32_t broker, std::string_view state);
 
+  // `line` is librdkafka's log line about a fetch that a broker has rejected. It contains "TOPIC [PARTITION]".
+  void OnRejectedFetch(std::string_view line);
+  // Returns those lines since the last call, each with a leading space.
+  std::set<std::string> TakeRejectedFetches();
+
   // How many were lost.
   std::uint64_t lost() const { return lost_.load(std::memory_order_acquire); }
 
@@ -29,7 +35,9 @@ class Connections {
  private:
   std::atomic<std::uint64_t> lost_ = 0;
   std::atomic<std::uint32_t> newest_ = 0;
+  std::atomic<bool> has_rejected_ = false;
   absl::Mutex mu_;
+  std::set<std::string> rejected_ ABSL_GUARDED_BY(mu_);
   std::set<std::int32_t> up_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -10,6 +10,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/kafka/internal/client_log.h"
 #include "daybook/bus/kafka/internal/rd_status.h"
 
 namespace daybook::bus::internal {
@@ -122,6 +123,7 @@ absl::StatusOr<std::unique_ptr<Consumer>> KafkaConsumer::Make(const BusOptions& 
            {"fetch.wait.max.ms", absl::StrCat(ToMilliseconds(options.fetch_wait_max))},
            {"fetch.min.bytes", absl::StrCat(options.fetch_bytes_min)},
            {"queued.max.messages.kbytes", absl::StrCat(options.queue_bytes_max / 1024)}}));
+  EnableFetchLines(conf.get());
   DAYBOOK_RETURN_IF_ERROR(client->Start(std::move(conf)));
   rd_kafka_poll_set_consumer(client->get());
   return std::unique_ptr<Consumer>(new KafkaConsumer(std::move(client), options, admin));
@@ -347,6 +349,7 @@ absl::StatusOr<RecordBatch> KafkaConsumer::PollNow(const PollOptions& options) {
 }
 
 void KafkaConsumer::Take(MessageHandle message, Gathered& batch) {
+  NoteRejectedFetches();
   {
     absl::MutexLock lock(&mu_);
     State* state = Find(rd_kafka_topic_name(message->rkt), message->partition);

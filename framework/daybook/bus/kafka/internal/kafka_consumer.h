@@ -69,6 +69,7 @@ class KafkaConsumer : public Consumer, public Interruptible {
   absl::Status BeginCheck(std::span<const Start> starts);
   absl::StatusOr<bool> StepCheck(absl::Duration timeout);
   void CheckAgain(absl::Duration timeout);
+  void NoteRejectedFetches();
   std::vector<Start> Places() const;
   absl::Status AssignList(const std::vector<Start>& starts);
   void NoteLeaders() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
@@ -108,6 +109,21 @@ absl::StatusOr<bool> KafkaConsumer::CheckMarkIsGone(const TopicPartition& partit
   DAYBOOK_RETURN_IF_ERROR(is_compacted.status());
   if (!*is_compacted) return Recreated(partition, mark, "none");
   return true;
+}
+
+// The topic of a rejected fetch may have been recreated before the retry. The partition's next record then starts a
+// check, as if it came from a new leader.
+void KafkaConsumer::NoteRejectedFetches() {
+  constexpr std::int32_t kNoBroker = -2;
+  for (const std::string& line : client_->connections().TakeRejectedFetches()) {
+    for (const Start& place : Places()) {
+      const std::int32_t number = place.partition.partition.value();
+      if (!place.last || !absl::StrContains(line, absl::StrCat(" ", place.partition.topic, " [", number, "]")))
+        continue;
+      const absl::MutexLock lock(&mu_);
+      Find(place.partition.topic, number)->leader = kNoBroker;
+    }
+  }
 }
 
 void KafkaConsumer::CheckAgain(absl::Duration timeout) {

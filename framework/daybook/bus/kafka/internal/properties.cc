@@ -95,16 +95,6 @@ absl::StatusOr<std::vector<UserProperty>> PropertiesOf(const KafkaOptions& optio
   return properties;
 }
 
-// librdkafka resolves aliases. It accepts "topic." before a topic's property, but only when setting it.
-std::string ValueIn(const rd_kafka_conf_t* conf, const std::string& name) {
-  std::array<char, 512> value{};
-  std::size_t size = value.size();
-  if (rd_kafka_conf_get(conf, name.c_str(), value.data(), &size) != RD_KAFKA_CONF_OK) {
-    rd_kafka_conf_get(conf, std::string(absl::StripPrefix(name, "topic.")).c_str(), value.data(), &size);
-  }
-  return value.data();
-}
-
 // Warns once for each process, because clients are created again and again. Values may be secrets, and are left out.
 void WarnNotApplied(const UserProperty& property, const std::string& why) {
   static auto* const mu = new absl::Mutex;
@@ -125,6 +115,16 @@ void WarnIfUnused(const UserProperty& property, const KafkaSecurity& security) {
 }
 
 }  // namespace
+
+// librdkafka resolves aliases. It accepts "topic." before a topic's property, but only when setting it.
+std::string ValueIn(const rd_kafka_conf_t* conf, const std::string& name) {
+  std::array<char, 512> value{};
+  std::size_t size = value.size();
+  if (rd_kafka_conf_get(conf, name.c_str(), value.data(), &size) != RD_KAFKA_CONF_OK) {
+    rd_kafka_conf_get(conf, std::string(absl::StripPrefix(name, "topic.")).c_str(), value.data(), &size);
+  }
+  return value.data();
+}
 
 absl::StatusOr<ConfHandle> CombineProperties(const KafkaOptions& options, Role role, const std::string& client,
                                              const Settings& own) {

@@ -19,6 +19,9 @@ using Settings = std::map<std::string, std::string>;
 absl::StatusOr<ConfHandle> CombineProperties(const KafkaOptions& options, Role role, const std::string& client,
                                              const Settings& own);
 
+// Returns the value of a property, or "" if it has none.
+std::string ValueIn(const rd_kafka_conf_t* conf, const std::string& name);
+
 }  // namespace daybook::bus::internal
 
 #endif  // DAYBOOK_BUS_KAFKA_INTERNAL_PROPERTIES_H_

@@ -18,6 +18,7 @@
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/bus/kafka/tests/broker.h"
 #include "daybook/bus/kafka/tests/lost_answers.h"
+#include "daybook/bus/send_and_wait.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/temporary_directory.h"
@@ -456,6 +457,32 @@ TEST(KafkaBrokerFaultsTest, AConnectedReaderNoticesThatItsTopicIsDeleted) {
   absl::Status polled;
   while (polled.ok() && MonotonicNow() < deadline) polled = consumer->Poll({}).status();
   EXPECT_EQ(ReasonOf(polled), "PARTITION_GONE") << polled;
+}
+
+TEST(KafkaBrokerFaultsTest, AConnectedReaderNoticesATopicThatIsRefilledBetweenTwoFetches) {
+  const std::string& brokers = SharedBroker().plain().bootstrap;
+  const auto bus = *OpenKafkaBus({.brokers = brokers});
+  // This client's metadata never shows the topic missing.
+  const auto slow = *OpenKafkaBus(
+      {.brokers = brokers,
+       .properties = {{"fetch.error.backoff.ms", "3000"}, {"topic.metadata.refresh.fast.interval.ms", "3000"}}});
+  const std::string topic = NewTopic(*bus);
+  const auto send = [&](std::size_t count) {
+    const std::vector<OutgoingRecord> records(count, {.topic = topic, .value = "any"});
+    ASSERT_EQ(SendAndWait(*bus, "test", records, kBrokerLimit), absl::OkStatus());
+  };
+  send(2);
+  auto consumer = *slow->NewConsumer({.name = "test", .metadata_interval = absl::Hours(1)});
+  ASSERT_TRUE(consumer->AssignTopics({topic}, {}, kBrokerLimit).ok());
+  const absl::Duration deadline = MonotonicNow() + kBrokerLimit;
+  while (!consumer->CaughtUp() && MonotonicNow() < deadline) ASSERT_TRUE(consumer->Poll({}).ok());
+
+  ASSERT_TRUE(bus->admin().DeleteTopic(topic, kBrokerLimit).ok());
+  ASSERT_TRUE(bus->admin().CreateTopic({.topic = topic}, kBrokerLimit).ok());
+  send(5);
+  absl::StatusOr<RecordBatch> batch = RecordBatch();
+  while (batch.ok() && batch->empty() && MonotonicNow() < deadline) batch = consumer->Poll({});
+  EXPECT_TRUE(absl::IsFailedPrecondition(batch.status())) << batch.status();  // a slow broker changes the reason
 }
 
 TEST(KafkaBrokerFaultsTest, ClosingDoesNotWaitForABrokerThatIsAway) {

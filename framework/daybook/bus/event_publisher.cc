@@ -50,6 +50,7 @@ struct Output {
   TopicKind kind = TopicKind::kEvents;
   Position last;  // of the last record sent, or found there
   Offset end;     // behind the last record delivered, or found there; of the producer's thread once there is one
+  std::int64_t states = 0;  // as in TopicTail, including those sent since
 };
 
 // A record that is to be sent, with the memory it refers to beside the events'.
@@ -356,6 +357,7 @@ absl::StatusOr<Position> EventPublisher::Impl::FindWhereToGoOn() {
     const internal::TopicTail& tail = (*tails)[i];
     outputs[i].last = tail.position;
     outputs[i].end = tail.end;
+    outputs[i].states = tail.states;
     watch->Resumed(i, tail.end);
     from = std::min(from, checkpoint.CompleteUpTo(outputs[i].checkpoint_key, tail.position));
   }
@@ -582,8 +584,8 @@ absl::Status EventPublisher::Impl::PrepareState(const store::EventView& event) {
   DAYBOOK_ASSIGN_OR_RETURN(change.metadata, codec::DecodeEnvelope(event.envelope));
   Ready& next = NextReady();
   next.value = lane.fold->ValueOf(change);
-  DAYBOOK_ASSIGN_OR_RETURN(next.record, internal::EncodeState(states.topic, options.partition, event.position, change,
-                                                              next.value, next.headers));
+  DAYBOOK_ASSIGN_OR_RETURN(next.record, internal::EncodeState(states.topic, options.partition, event.position,
+                                                              states.states++, change, next.value, next.headers));
   next.output = *lane.states;
   next.sent = {event.position, read_at, change.metadata.recorded_at};
   ++ready_count;

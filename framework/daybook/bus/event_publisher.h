@@ -55,8 +55,8 @@ struct EventPublisherOptions {
   const Clock* clock = &Clock::System();
   // Called on the producer's thread: quick.
   std::function<void(const PublishedRecord&)> on_published;
-  // How often to check the event topics for another publisher's events, expiry and deletion. Infinite = only at the
-  // start and after a failure.
+  // How often to check the topics for another publisher's events, expiry and deletion. Infinite = only at the start
+  // and after a failure.
   absl::Duration watch_interval = absl::InfiniteDuration();
   // Gets the result of each comparison of the topics with the log, before anything more is published: OK, an error of
   // invariant 3, or why they could not be compared. Called from the publisher's threads. May be empty.

@@ -1,13 +1,25 @@
 #include "daybook/bus/internal/state_record.h"
 
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
 #include "daybook/cloudevents/binary_mode.h"
 
 namespace daybook::bus::internal {
 
+std::int64_t EarlierStatesOf(const Record& record) {
+  const auto header = std::ranges::find(record.headers, kEarlierStatesHeader, &Header::name);
+  std::int64_t earlier = 0;
+  return header != record.headers.end() && absl::SimpleAtoi(ToAbsl(header->value.value_or("")), &earlier) ? earlier : 0;
+}
+
 absl::StatusOr<OutgoingRecord> EncodeState(std::string_view topic, PartitionId partition, Position position,
-                                           const StateChange& change, const StateValue& value, HeaderList& headers) {
+                                           std::int64_t earlier, const StateChange& change, const StateValue& value,
+                                           HeaderList& headers) {
   const std::size_t slash = change.stream.find('/');
   if (slash == std::string_view::npos) return absl::DataLossError("a state without a stream");
   cloudevents::Context context;
@@ -22,6 +34,7 @@ absl::StatusOr<OutgoingRecord> EncodeState(std::string_view topic, PartitionId p
   headers.Clear();
   DAYBOOK_RETURN_IF_ERROR(
       Annotate(cloudevents::EncodeBinary(context, headers), absl::StrCat("the state at position ", position.value())));
+  headers.Add(kEarlierStatesHeader, std::to_string(earlier));
   OutgoingRecord record;
   record.topic = topic;
   record.partition = BusPartition(static_cast<std::int32_t>(partition.value()));

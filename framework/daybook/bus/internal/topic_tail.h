@@ -66,15 +66,16 @@ bool IsTopicConflict(const absl::Status& status);
 
 // Where a topic ends.
 struct TopicTail {
-  Position position;  // the highest one; 0 = there is none
-  Offset end;         // after the last record
+  Position position;        // the highest one; 0 = there is none
+  Offset end;               // after the last record
+  std::int64_t states = 0;  // how many a state topic has had at least
 };
 
 // Compares the first and last records of each topic with the log, and returns the tails in the order of `topics`.
 // Records that are not events are skipped. Errors, the first that applies:
 //   1. TOPIC_OF_ANOTHER_LOG, TOPIC_AHEAD_OF_LOG
 //   2. kNotFound: a topic does not exist; kUnavailable, kDeadlineExceeded: the broker; the store's errors
-//   3. TOPIC_EXPIRED, EVENTS_MISSING: an event topic has lost records. The log has all that is left on the topics.
+//   3. TOPIC_EXPIRED, EVENTS_MISSING: a topic has lost records. The log has all that is left on the topics.
 // If the log is a replica, `catch_up` brings it up to date before a topic counts as ahead of it.
 absl::StatusOr<std::vector<TopicTail>> CompareTopics(Bus& bus, const std::vector<LogTopic>& topics,
                                                      store::EventStore& log, absl::Duration timeout,

@@ -54,14 +54,16 @@ absl::Status TopicWatch::CheckTopic(std::size_t topic) {
     const absl::MutexLock lock(&mu_);
     seen = watched_[topic];
   }
-  if (seen.topic.kind != TopicKind::kEvents) return absl::OkStatus();
+  const bool has_events = seen.topic.kind == TopicKind::kEvents;
+  const bool keeps_all = has_events && !seen.topic.may_expire;
   const absl::StatusOr<OffsetRange> range = offsets_.Read(seen.topic.partition, kWatchOffsetsTimeout);
   if (!range.ok() && !absl::IsNotFound(range.status())) return range.status();
-  if (!range.ok() || range->end < seen.end || (range->begin != seen.begin_at_check && !seen.topic.may_expire)) {
+  if (!range.ok() || range->end < seen.end || (range->begin != seen.begin_at_check && keeps_all)) {
     const absl::MutexLock lock(&mu_);
     watched_[topic].begin_at_check = range.ok() ? range->begin : Offset();
     return absl::AbortedError(absl::StrCat(seen.topic.partition.ToString(), " was deleted, or has lost records"));
   }
+  if (!has_events) return absl::OkStatus();
   // While the publisher writes, its next acknowledgement shows whether the later records are its own.
   const Offset accounted_for = std::max(seen.end, seen.compared_to);
   const bool must_read = seen.unknown_from || (seen.end == seen.end_at_check && range->end > accounted_for);

@@ -230,11 +230,23 @@ TEST_F(EventPublisherTest, ATopicMadeAnewUnderARunningPublisherStopsItAndTheNext
         << topic << ": " << publisher->Readiness();
     EXPECT_THAT(publisher->Readiness().ToString(), HasSubstr(topic));
     publisher->Stop(absl::ZeroDuration());
-    if (topic == std::string_view(kAccountStates)) continue;  // compacted: nothing in it tells
     const auto next = Start();
     EXPECT_TRUE(Eventually([&] { return ReasonOf(next->Readiness()) == "EVENTS_MISSING"; }))
         << topic << ": " << next->Readiness();
   }
+}
+
+TEST_F(EventPublisherTest, AnIdlePublisherRefillsARecreatedStateTopic) {
+  EventPublisherOptions options = Publishing();
+  options.watch_interval = absl::Milliseconds(5);
+  Fill(log_, 12);
+  const auto publisher = Start(options);
+  EXPECT_TRUE(WaitUntilPublished(*publisher));
+  const std::uint64_t states = publisher->stats().states;
+  ASSERT_TRUE(bus_->admin().DeleteTopic(kAccountStates, kLimit).ok());
+  ASSERT_TRUE(bus_->admin().CreateTopic({.topic = kAccountStates}, kLimit).ok());
+  EXPECT_TRUE(Eventually([&] { return publisher->stats().states == 2 * states; }));
+  EXPECT_EQ(Differences(*bus_, log_.store()), "");
 }
 
 TEST_F(EventPublisherTest, ARecordWithoutAPlaceDoesNotMeanThatItsTopicWasRecreated) {

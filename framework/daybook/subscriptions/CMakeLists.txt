@@ -16,7 +16,7 @@ daybook_module(subscriptions
           listen.cc listen_settings.cc internal/dispatcher.cc internal/listener.cc internal/listener_letters.cc
           internal/listener_store.cc internal/subscription_reader.cc internal/conversion.cc
           cloud_event_parser.cc presented_event.cc
-          internal/foreign_event.cc
+          internal/foreign_event.cc internal/listener_marks.cc
           $<TARGET_OBJECTS:daybook_subscriptions_proto> $<TARGET_OBJECTS:daybook_listener_proto>
   PUBLIC daybook::app
   PRIVATE daybook::cloudevents daybook::proto gRPC::grpc++ protobuf::libprotobuf absl::flat_hash_set

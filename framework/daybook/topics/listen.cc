@@ -14,6 +14,7 @@
 #include "daybook/base/config.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/bus/dead_letter.h"
 #include "daybook/bus/event_record.h"
@@ -126,6 +127,17 @@ absl::Status WhyNotADaybookEvent(const bus::Record& record, const absl::Status& 
                     "NOT_AN_EVENT");
 }
 
+std::string LaneOf(const bus::Record& record, const ReceivedEvent& event) {
+  std::string_view timelines;  // a restored log uses positions again
+  for (const bus::Header& header : record.headers) {
+    // An archive replays any selection of events, so a low position does not show that the topic had the event before.
+    if (header.name == "ce_replay") return "";
+    if (header.name == bus::kTimelinesHeader) timelines = header.value.value_or("");
+  }
+  return absl::StrCat("log:", ToAbsl(record.topic), "/", record.partition.value(), "/", event.partition.value(), "/",
+                      ToAbsl(timelines), "/", event.is_placeholder ? "" : ToAbsl(event.stream.category()));
+}
+
 ReceivedEvent ReceivedEventOf(const bus::Record& record, const std::string& origin,
                               absl::StatusOr<bus::EventRecord> decoded) {
   if (!decoded.ok()) return MalformedEvent(record, origin, WhyNotADaybookEvent(record, decoded.status()));
@@ -137,11 +149,9 @@ ReceivedEvent ReceivedEventOf(const bus::Record& record, const std::string& orig
   event.revision = decoded->revision;
   event.position = decoded->position;
   event.partition = decoded->partition;
-  // An archive replays any selection of events, so a low position does not show that the topic had the event before.
-  if (std::ranges::find(record.headers, std::string_view("ce_replay"), &bus::Header::name) == record.headers.end()) {
-    event.lane = absl::StrCat("log:", std::string(record.topic), "/", record.partition.value(), "/",
-                              std::string(event.stream.category()), "/", event.partition.value());
-  }
+  event.previous = decoded->previous;
+  event.is_placeholder = decoded->type == bus::kOmittedType;
+  event.lane = LaneOf(record, event);
   event.metadata = std::move(decoded->metadata);
   return event;
 }
@@ -173,7 +183,6 @@ class TopicReader final : public SourceReader {
       }
       absl::StatusOr<bus::EventRecord> decoded = bus::DecodeEvent(record);
       if (decoded.ok()) batch.partitions = decoded->partitions;
-      if (decoded.ok() && decoded->type == bus::kOmittedType) continue;
       batch.events.push_back(ReceivedEventOf(record, origin, std::move(decoded)));
     }
     for (const bus::PartitionProgress& one : consumer_->Progress()) {

@@ -10,7 +10,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
-#include "daybook/base/strings.h"
+#include "daybook/subscriptions/internal/listener_marks.h"
 
 namespace daybook::subscriptions::internal {
 namespace {
@@ -28,44 +28,21 @@ observe::Counter EventCounter(observe::Metrics& metrics, const std::string& list
                             {{"listener", listener}, {"result", result}});
 }
 
-std::string MarkKey(const ReceivedEvent& event) {
-  if (event.foreign) return event.lane;
-  return absl::StrCat(ToAbsl(event.stream.category()), "/", event.partition.value());
-}
-
-bool IsAfterMark(const ReceivedEvent& event, const Checkpoint::Mark& mark) {
-  // Other producers' timestamps can go backwards.
-  if (event.foreign && event.position.value() > mark.position()) return true;
-  return std::pair(event.metadata.recorded_at.micros(), event.position.value()) >
-         std::pair(mark.recorded_us(), mark.position());
-}
-
-// Returns whether the event was seen before an operator resumed the listener on a replaced log.
-bool PrecedesResume(const ReceivedEvent& event, const Checkpoint& checkpoint) {
-  if (checkpoint.skip_until_us() != 0 && event.metadata.recorded_at.micros() <= checkpoint.skip_until_us()) return true;
-  const auto mark = checkpoint.skip().find(MarkKey(event));
-  return mark != checkpoint.skip().end() && !IsAfterMark(event, mark->second);
-}
-
-void RaiseMark(const ReceivedEvent& event, Checkpoint::Mark& mark) {
-  if (!IsAfterMark(event, mark)) return;
-  mark.set_recorded_us(std::max(mark.recorded_us(), event.metadata.recorded_at.micros()));
-  mark.set_position(event.position.value());
-}
-
-// A category's mark cannot reveal repeats, because the topics of several sources can share it.
-void NoteLatest(const ReceivedEvent& event, Checkpoint& checkpoint) {
-  RaiseMark(event, (*checkpoint.mutable_latest())[MarkKey(event)]);
-  if (!event.foreign && !event.lane.empty()) RaiseMark(event, (*checkpoint.mutable_latest())[event.lane]);
-}
-
-// Returns whether a topic repeats a Daybook event so late that command ids may not suppress it.
-bool IsLateRepeat(const ReceivedEvent& event, const Checkpoint& checkpoint, const runtime::PartitionOptions& options) {
-  const auto mark = checkpoint.latest().find(event.lane);
-  if (event.foreign || mark == checkpoint.latest().end()) return false;
-  if (event.position.value() > mark->second.position() || IsAfterMark(event, mark->second)) return false;
+// Command ids suppress the repeats of a younger event, so only an older one needs the marks.
+Repeat LateRepeatOf(const ReceivedEvent& event, const Checkpoint& checkpoint,
+                    const runtime::PartitionOptions& options) {
+  const Repeat repeat = RepeatOf(event, checkpoint);
+  if (repeat == Repeat::kNo) return repeat;
   const absl::Duration age = ToAbslTime(options.clock->Now()) - ToAbslTime(event.metadata.recorded_at);
-  return age > options.outcome_retention * kTrustedShareOfRetention;
+  return age > options.outcome_retention * kTrustedShareOfRetention ? repeat : Repeat::kNo;
+}
+
+absl::Status PossibleRepeat() {
+  return WithReason(absl::FailedPreconditionError(
+                        "the event follows later ones on its topic, and may be a repeat. Its outcomes may have expired "
+                        "(--outcome_retention). Check the aggregates: discard the letter if the commands took effect, "
+                        "and resend it otherwise"),
+                    "COMMAND_ID_EXPIRED");
 }
 
 absl::Status NotePartitions(std::uint32_t partitions, Checkpoint& checkpoint) {
@@ -171,9 +148,10 @@ bool Listener::IsWanted(const ReceivedEvent& event, Session& session) const {
     return false;
   }
   if (PrecedesResume(event, session.checkpoint)) return false;
-  if (!IsLateRepeat(event, session.checkpoint, store_.options())) return true;
+  if (LateRepeatOf(event, session.checkpoint, store_.options()) != Repeat::kCertainly) return true;
   if (!std::exchange(session.has_logged_repeat, true)) {
-    Log(LogLevel::kWarning, "a listener skips old events that their topic repeats",
+    Log(LogLevel::kWarning,
+        "a listener skips old events that their topic repeats. To handle one again, add the header ce_replay",
         {{"listener", name_}, {"first", event.origin}});
   }
   return false;
@@ -184,7 +162,11 @@ absl::Status Listener::Handle(ReceivedBatch batch, Session& session) {
   DAYBOOK_RETURN_IF_ERROR(NotePartitions(batch.partitions, checkpoint));
   std::vector<EventJob> jobs;
   for (const ReceivedEvent& event : batch.events) {
-    if (!event.malformed.ok() || IsWanted(event, session)) jobs.push_back(dispatcher_.Prepare(event));
+    if (event.is_placeholder || (event.malformed.ok() && !IsWanted(event, session))) continue;
+    EventJob& job = jobs.emplace_back(dispatcher_.Prepare(event));
+    if (!job.commands.empty() && LateRepeatOf(event, checkpoint, store_.options()) == Repeat::kPossibly) {
+      job.failure = PossibleRepeat();
+    }
   }
   const bool has_jobs = !jobs.empty();
   if (has_jobs) DAYBOOK_RETURN_IF_ERROR(Process(jobs, session));
@@ -196,7 +178,8 @@ absl::Status Listener::Handle(ReceivedBatch batch, Session& session) {
     DAYBOOK_RETURN_IF_ERROR(StoreCheckpoint(session));
   }
   for (const EventJob& job : jobs) (job.failure.ok() ? handled_ : dead_lettered_).Increment();
-  skipped_.Increment(static_cast<double>(batch.events.size() - jobs.size()));
+  const auto events = std::ranges::count(batch.events, false, &ReceivedEvent::is_placeholder);
+  skipped_.Increment(static_cast<double>(events - std::ssize(jobs)));
   if (batch.is_caught_up) {
     lag_.Set(0);
   } else if (!batch.events.empty() && batch.events.back().malformed.ok()) {

@@ -33,7 +33,10 @@ struct ReceivedEvent {
   // Set for another producer's event. `position` and `recorded_at` are then those of its record in `lane`, which is a
   // partition of a topic or of an archive.
   std::optional<CloudEventContext> foreign;
-  std::string lane;  // also set for a Daybook event that its publisher sent; positions rise within it
+  std::string lane;   // also set for a Daybook event that its publisher sent; positions rise within it
+  Position previous;  // of the event that its publisher sent to the topic before it
+  // It stands for a private event. Its `lane` is the prefix of the lanes that it can belong to.
+  bool is_placeholder = false;
 };
 
 // Sets what follows from the event itself, and is therefore equal on a topic and in an archive.

@@ -5,6 +5,7 @@
 #include "absl/flags/reflection.h"
 #include "daybook/base/config.h"
 #include "daybook/bus/event_publisher.h"
+#include "daybook/bus/event_record.h"
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/bus/send_and_wait.h"
@@ -22,6 +23,7 @@ namespace {
 using ::testing::HasSubstr;
 
 constexpr char kTabsTopic[] = "tabs.events.v1";
+constexpr char kCopiesTopic[] = "copies";
 constexpr absl::Duration kBusTimeout = absl::Minutes(1);
 
 class TopicListenTest : public ::testing::Test {
@@ -30,11 +32,12 @@ class TopicListenTest : public ::testing::Test {
     has_bugs = true;
     tabs_.Start();
   }
-  void Publish() {
+  void Publish() { Publish(tabs_); }
+  void Publish(const Service& source, bus::internal::PublisherRole role = {}) {
     ASSERT_EQ(bus_->admin().CreateTopic({.topic = kTabsTopic}, kBusTimeout), absl::OkStatus());
     bus::EventPublisherOptions options;
     options.routes.push_back({.category = "tab", .events_topic = kTabsTopic});
-    auto started = bus::EventPublisher::Start(options, *bus_, tabs_.engine->store());
+    auto started = bus::EventPublisher::StartAs(std::move(role), options, *bus_, source.engine->store());
     ASSERT_EQ(started.status(), absl::OkStatus());
     publisher_ = *std::move(started);
   }
@@ -42,6 +45,26 @@ class TopicListenTest : public ::testing::Test {
   std::unique_ptr<app::Extension> FromSubscription() { return subscriptions::Listen<OnTabs>({{tabs_.address()}}); }
   void Send(const bus::OutgoingRecord& record) {
     ASSERT_EQ(bus::SendAndWait(*bus_, "test", {&record, 1}, kBusTimeout), absl::OkStatus());
+  }
+  // Waits until the publisher has sent so many records, and returns them.
+  bus::RecordBatch Published(std::size_t count) {
+    absl::StatusOr<bus::RecordBatch> tail;
+    EXPECT_TRUE(Eventually([&] {
+      tail = bus::ReadTail(*bus_, {kTabsTopic, bus::BusPartition(0)}, count, kBusTimeout);
+      return tail.ok() && tail->records().size() == count;
+    }));
+    return *std::move(tail);
+  }
+  // Starts the listener on an empty topic, at a time when the published events are older than the outcome retention.
+  void ListenToCopies() {
+    accounts_.configure = [this](app::EngineOptions& options) { options.clock = &clock_; };
+    clock_.Advance(absl::Hours(200));
+    ASSERT_EQ(bus_->admin().CreateTopic({.topic = kCopiesTopic}, kBusTimeout), absl::OkStatus());
+    accounts_.Start(topics::Listen<OnTabs>(*bus_, {kCopiesTopic}));
+  }
+  void Copy(const bus::Record& record, std::vector<bus::Header> headers = {}) {
+    headers.insert(headers.end(), record.headers.begin(), record.headers.end());
+    Send({.topic = kCopiesTopic, .key = record.key, .value = record.value, .headers = headers});
   }
   void MakeInstance(Service& service) {
     service.configure = [this](app::EngineOptions& engine) {
@@ -126,28 +149,87 @@ TEST_F(TopicListenTest, TheOldEventsOfAnotherSourcesTopicAreNoRepeats) {
 }
 
 TEST_F(TopicListenTest, AnArchivesReplayOfEarlierEventsIsNoRepeat) {
-  constexpr char kRefillTopic[] = "refill";
-  accounts_.configure = [this](app::EngineOptions& options) { options.clock = &clock_; };
   tabs_.Order("a", 1);
   tabs_.Order("b", 2);
   Publish();
-  absl::StatusOr<bus::RecordBatch> tail;
-  ASSERT_TRUE(Eventually([&] {
-    tail = bus::ReadTail(*bus_, {kTabsTopic, bus::BusPartition(0)}, 2, kBusTimeout);
-    return tail.ok() && tail->records().size() == 2;
-  }));
-  clock_.Advance(absl::Hours(200));
-  ASSERT_EQ(bus_->admin().CreateTopic({.topic = kRefillTopic}, kBusTimeout), absl::OkStatus());
-  accounts_.Start(topics::Listen<OnTabs>(*bus_, {kRefillTopic}));
-  const auto replay = [&](const bus::Record& record) {
-    std::vector<bus::Header> headers(record.headers.begin(), record.headers.end());
-    headers.push_back({"ce_replay", "refill"});
-    Send({.topic = kRefillTopic, .key = record.key, .value = record.value, .headers = headers});
-  };
-  replay(tail->records().back());
+  const bus::RecordBatch published = Published(2);
+  ListenToCopies();
+  Copy(published.records()[1], {{"ce_replay", "refill"}});
   accounts_.AwaitCount("events", "handled", 1);
-  replay(tail->records().front());
+  Copy(published.records()[0], {{"ce_replay", "refill"}});
   accounts_.AwaitDeposits("a", "1");
+}
+
+TEST_F(TopicListenTest, AnOldEventThatTheListenerMayHaveMissedBecomesADeadLetter) {
+  for (int cents = 1; cents <= 4; ++cents) tabs_.Order("a", cents);
+  Publish();
+  const bus::RecordBatch published = Published(4);
+  ListenToCopies();
+  for (const std::size_t i : {0U, 2U, 3U}) Copy(published.records()[i]);
+  accounts_.AwaitCount("events", "handled", 3);
+  Copy(published.records()[1]);
+  Copy(published.records()[2]);
+  accounts_.AwaitCount("events", "skipped", 1);
+  accounts_.Await("/dead-letters", "COMMAND_ID_EXPIRED");
+  ASSERT_EQ(accounts_.Letters().size(), 1U);
+  EXPECT_EQ(accounts_.Send("POST", "/dead-letters/" + accounts_.Letters()[0] + ":resend?overtaken").status, 200);
+  accounts_.AwaitDeposits("a", "1 3 4 2");
+}
+
+TEST_F(TopicListenTest, TheOldEventsOfAnEarlierLogBecomeDeadLetters) {
+  tabs_.Order("b", 1);
+  Publish();
+  const bus::RecordBatch earlier = Published(1);
+  publisher_.reset();
+  ASSERT_EQ(bus_->admin().DeleteTopic(kTabsTopic, kBusTimeout), absl::OkStatus());
+  Service successor;
+  successor.Start();
+  successor.Order("a", 2);
+  Publish(successor);
+  const bus::RecordBatch later = Published(1);
+  publisher_.reset();
+  ListenToCopies();
+  Copy(later.records()[0]);
+  accounts_.AwaitCount("events", "handled", 1);
+  Copy(earlier.records()[0]);
+  accounts_.Await("/dead-letters", "COMMAND_ID_EXPIRED");
+}
+
+TEST_F(TopicListenTest, TheOldEventsOfAnotherTimelineAreNoRepeats) {
+  tabs_.Order("a", 1);
+  tabs_.Order("b", 2);
+  Publish();
+  const bus::RecordBatch published = Published(2);
+  ListenToCopies();
+  Copy(published.records()[1], {{bus::kTimelinesHeader, "7@0"}});
+  accounts_.AwaitCount("events", "handled", 1);
+  Copy(published.records()[0]);
+  accounts_.AwaitDeposits("a", "1");
+}
+
+TEST_F(TopicListenTest, RepeatsAreSkippedAcrossPlaceholdersAndRestarts) {
+  tabs_.Order("a", 1);
+  tabs_.Order("private", 9);
+  tabs_.Order("a", 2);
+  bus::internal::PublisherRole role;
+  role.public_categories = {"tab"};
+  role.to_public = [](const store::EventView& event, std::string& type, std::string& data) {
+    type = event.stream == "tab/private" ? "" : event.type;
+    data = event.data;
+    return absl::OkStatus();
+  };
+  Publish(tabs_, role);
+  const bus::RecordBatch published = Published(3);
+  ListenToCopies();
+  Copy(published.records()[0]);
+  Copy(published.records()[1]);
+  accounts_.AwaitCount("events", "handled", 1);
+  accounts_.Start(topics::Listen<OnTabs>(*bus_, {kCopiesTopic}));
+  Copy(published.records()[2]);
+  accounts_.AwaitCount("events", "handled", 1);
+  for (const bus::Record& record : published.records()) Copy(record);
+  accounts_.AwaitCount("events", "skipped", 2);
+  EXPECT_EQ(accounts_.Deposits("a"), "1 2");
 }
 
 TEST_F(TopicListenTest, TheLogNamesATypeThatTheListenerSkips) {

@@ -1,0 +1,29 @@
+#ifndef DAYBOOK_SUBSCRIPTIONS_INTERNAL_LISTENER_MARKS_H_
+#define DAYBOOK_SUBSCRIPTIONS_INTERNAL_LISTENER_MARKS_H_
+
+#include <cstdint>
+
+#include "daybook/subscriptions/internal/listener_source.h"
+#include "daybook/v1/listener.pb.h"
+
+// The marks in a listener's checkpoint. They recognize the events that it has seen, where its cursor cannot.
+// Precondition of each function: the event is not malformed.
+namespace daybook::subscriptions::internal {
+
+void NoteLatest(const ReceivedEvent& event, v1::ListenerCheckpoint& checkpoint);
+
+// Returns whether the event was seen before an operator resumed the listener on a replaced log.
+bool PrecedesResume(const ReceivedEvent& event, const v1::ListenerCheckpoint& checkpoint);
+
+enum class Repeat : std::uint8_t {
+  kNo,
+  kPossibly,   // its topic has had later events, but with gaps
+  kCertainly,  // it lies in a range of positions that its topic has had without gaps
+};
+
+// Returns whether a topic repeats a Daybook event.
+Repeat RepeatOf(const ReceivedEvent& event, const v1::ListenerCheckpoint& checkpoint);
+
+}  // namespace daybook::subscriptions::internal
+
+#endif  // DAYBOOK_SUBSCRIPTIONS_INTERNAL_LISTENER_MARKS_H_

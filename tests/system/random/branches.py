@@ -79,7 +79,7 @@ class Branches:
         if code != 0:
             if self._is_recoverable:
                 self.report.violate(6, "tool_fails", output)
-            self.deployment.servers.topics.delete(EVENTS)
+            self.deployment.delete_event_topic()
         return self._is_recoverable and code == 0
 
     def _forget_lost_writes(self, since: float, log: Log) -> None:
@@ -91,7 +91,7 @@ class Branches:
         history.reads.clear()
         self.report.note(f"the log has lost {len(lost)} writes")
         undone = {write.wallet for write in history.writes  # also on an earlier branch, to which a restore may return
-                  if write.verb == "forget" and write.result == "optional"
+                  if (write.verb == "forget" or write.effect("forgets")) and write.result == "optional"
                   and write.entry not in log.get(write.wallet, ())}
         for wallet in sorted(undone & set(log)):
             for route in (*client.models, "history", "search", "statement"):

@@ -8,6 +8,7 @@ import subprocess
 import uuid
 from collections.abc import Iterator
 
+from stack import web
 from stack.base import HOST
 from tests.system.random.follower import Follower
 from tests.system.random.history import History
@@ -48,6 +49,7 @@ class Deployment(contextlib.ExitStack):
         self.partitions = 4 if plan.has("partitions") else 1
         self.journal = new_journal()
         self.fold = 1
+        self._has_deleted_events = False
         self.erasure_register = folder / "erasures"
         self.partner = Partner(self.history, report)
         self.callback(self.partner.close)
@@ -104,6 +106,17 @@ class Deployment(contextlib.ExitStack):
             self._intercept(node)
         for node in self.nodes:
             node.start()
+
+    def delete_event_topic(self) -> None:
+        self._has_deleted_events = True
+        self.servers.topics.delete(EVENTS)
+
+    def resume_listener(self) -> None:
+        """Only the loss of its topic may stop the listener."""
+        for node in self.instances if self._has_deleted_events else ():
+            if "LOG_REPLACED" in node.complaints():
+                self.report.note(f"the operator resumes the listener at {node}")
+                web.ask(f"http://{node.address('admin')}/listeners/echo:resume", "POST")
 
     def replace_queries(self) -> None:
         for query in self.queries:
@@ -167,7 +180,9 @@ class Deployment(contextlib.ExitStack):
             flags |= {"copies": 2, "copies_move_after": f"{2 * SESSION_S}s" if has("quick_moves") else None}
         if has("zones"):
             flags["cluster_zone"] = f"zone-{(self.instances + self.spares).index(node) % 2}"
-        if has("listener"):
+        if has("topic_listener"):
+            flags["listen_topics"] = f"echo={EVENTS}"
+        elif has("listener"):
             flags["listen"] = ",".join(f"echo={one.address('grpc')}" for one in self.instances + self.spares)
             flags |= ({"listen_token_file": f"echo={self.folder}/token"} if has("tokens") else
                       {"listen_metadata": "echo=x-caller-identity:staff,echo=x-read:*,echo=x-roles:staff"})

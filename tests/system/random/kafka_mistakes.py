@@ -30,7 +30,7 @@ class KafkaMistakes:
 
     def delete_topic(self, target: int) -> None:
         with self.deployment.instance(target).stopped():
-            self.servers.topics.delete(EVENTS)
+            self.deployment.delete_event_topic()
         self.deployment.replace_queries()
 
     def expire_topic(self, target: int) -> None:

@@ -49,6 +49,8 @@ class Liveness:
             for node in self.deployment.nodes:
                 for route in client.models:
                     require(functools.partial(client.unseen, node, route, write))
+        if self.has("topic_listener"):
+            require(functools.partial(self._unechoed, client.execute("post", CANARIES[0], effects={"echo": True})))
         for erasure in erasures:
             client.history.hidden_since.setdefault(client.history.markers[erasure.wallet], time.monotonic())
         if self.has("replicated"):
@@ -96,6 +98,10 @@ class Liveness:
         together(functools.partial(self.report.expect, 7, symptom, functools.partial(check, node), DETECTION_S)
                  for node in self.deployment.nodes for symptom, check in checks.items())
 
+    def _unechoed(self, write: Write) -> str:
+        self.deployment.resume_listener()
+        return self.client.unseen(self.deployment.balance(), "view", write, "/echo")
+
     def _too_few_replicas(self, nodes: list[Node]) -> str:
         holders = self.deployment.live_holders()
         few = {number: found for number, found in holders.items() if len(set(found) & set(nodes)) < 2}
@@ -118,7 +124,9 @@ class Liveness:
         if not leaders:
             return
         effects = {"call": True, "timer_ms": 1} if self.has("outbox") else {}
-        if self.has("listener") and "partition_without_leader" not in self.report.tags:
+        lacks_source = "partition_without_leader" in self.report.tags or (
+            self.has("topic_listener") and not self.has("replicated") and lacking["kafka"])
+        if self.has("listener") and not lacks_source:
             effects["echo"] = True
         write = client.new_write("staff", "post", wallet, effects=effects)
         self.report.expect(6, "writes_stop", self._anywhere(functools.partial(client.unsent, write)), PROGRESS_S)

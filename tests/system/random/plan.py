@@ -16,10 +16,11 @@ FEATURES = {
     "stored_timers": "outbox", "frequent_sweeps": "erasure",
     "retention": "replicated", "query_service": "replicated", "quick_moves": "copies", "four_instances": "copies",
     "zones": "copies", "edition": "", "protect": "rules", "pinned": "partitions", "continuous_backup": "single",
+    "timed_erasure": "outbox", "topic_listener": "listener_and_topics",
 }
 FEATURE_SHARES = {"topics": 0.25, "stored_timers": 0.15, "query_service": 0.25, "four_instances": 0.3,
                   "heavy_load": 0.2, "frequent_sweeps": 0.35, "zones": 0.3, "pinned": 0.4,
-                  "continuous_backup": 0.4}
+                  "continuous_backup": 0.4, "timed_erasure": 0.4}
 FAULTS = {
     "kill": "", "crash_loop": "", "freeze": "", "full_disk": "", "hanging_disk": "", "failing_sync": "",
     "cut_peers": "peers", "cut_kafka": "kafka", "cut_postgres": "postgres", "cut_everything": "peers",
@@ -89,6 +90,8 @@ class Plan:
         tags |= {tag for tag, sources in IMPLIED.items() if tags.intersection(sources)}
         if {"single", "topics"} <= tags:
             tags.add("single_publisher")
+        if {"listener", "topics"} <= tags:
+            tags.add("listener_and_topics")
         return frozenset(tags)
 
     def has(self, tag: str) -> bool:
@@ -105,6 +108,7 @@ class Plan:
         impossible = {*self.features, *self.names()} - set(self.possible(needs))
         meanings = {tag: " or ".join(sources) for tag, sources in IMPLIED.items()}
         meanings["single_publisher"] = "topics, with alone or queries"
+        meanings["listener_and_topics"] = "listener and topics"
         return [f"{name} (needs {meanings.get(needs[name], needs[name])})" for name in sorted(impossible)]
 
     def __str__(self) -> str:

@@ -113,7 +113,14 @@ class Run:
             self.backups.dump_database()
         if "restore" in self.plan.names():
             self.workload.await_burst(2)
+            self._schedule_erasure()  # the backup has the timer, but not its erasure
             self.backups.back_up(0)
+
+    def _schedule_erasure(self) -> None:
+        if self.plan.has("timed_erasure"):
+            wallet = f"{LASTING[self.rounds_begun]}.timed"
+            self.client.execute("open", wallet)
+            self.client.execute("post", wallet, effects={"timer_ms": 1500, "forgets": True})
 
     def _await_backup(self) -> None:
         if self.plan.has("continuous_backup"):
@@ -136,6 +143,7 @@ class Run:
             self.client.enqueue(LASTING[::2])
         if self.plan.has("erasure"):  # of a wallet that the first backups have
             self.client.execute("forget", ERASABLE[self.rounds_begun % len(ERASABLE)])
+        self._schedule_erasure()
         self.operator.healed.clear()
         with concurrent.futures.ThreadPoolExecutor(1) as pool, contextlib.ExitStack() as afterwards:
             afterwards.callback(self.operator.healed.set)

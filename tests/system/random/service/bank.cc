@@ -18,11 +18,11 @@
 #include "daybook/postgres/database.h"
 #include "daybook/process/saga.h"
 #include "daybook/projection/states.h"
-#include "daybook/subscriptions/listen.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/testing/seeded_bug.h"
 #include "daybook/topics/cluster.h"
 #include "daybook/topics/kafka.h"
+#include "daybook/topics/listen.h"
 #include "tests/system/random/service/wallet.h"
 
 DAYBOOK_PARTNER(Partner, partner);
@@ -115,7 +115,11 @@ struct Mail {
     if (posted.event.effects().call()) out.Call("mail", LetterOf(posted.stream, entry, wallet.email()));
     if (const std::int64_t delay_ms = posted.event.effects().timer_ms(); delay_ms > 0) {
       const auto due = daybook::Timestamp::FromMicros(posted.metadata.recorded_at.micros() + delay_ms * 1000);
-      out.Schedule(entry, due, posted.stream, WithEntry<typename W::TimerCommand>(entry + "/timer"));
+      if (posted.event.effects().forgets()) {
+        out.Schedule(entry, due, posted.stream, WithEntry<v1::Forget>(entry + "/timer"));
+      } else {
+        out.Schedule(entry, due, posted.stream, WithEntry<typename W::TimerCommand>(entry + "/timer"));
+      }
     }
   }
 };
@@ -196,7 +200,7 @@ template <class W>
 void AddEffects(daybook::App& app) {
   if (Has("outbox")) app.Outbox<Mail<W>, W>();
   if (Has("saga")) app.Process<daybook::process::Saga<Onboarding<W>>, daybook::process::From::kBeginning, W>();
-  if (Has("listener")) app.With(daybook::subscriptions::Listen<Echo<W>>());
+  if (Has("listener")) app.With(daybook::topics::Listen<Echo<W>>());
   if (!Has("outbox") && !Has("saga")) return;
   const daybook::process::RetryPolicy retry = {absl::Milliseconds(500), absl::Seconds(3)};
   for (const std::string name : {"mail", "reserve", "release", "charge", "refund"}) {

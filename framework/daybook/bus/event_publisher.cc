@@ -306,9 +306,10 @@ absl::Status EventPublisher::Impl::CatchUp() {
 void EventPublisher::Impl::LogFailure(const absl::Status& failed) {
   const bool waits = absl::IsNotFound(failed) && Done(TopicKind::kEvents) == 0;
   if (waits && std::exchange(has_said_that_it_waits, true)) return;
-  Log(waits ? LogLevel::kInfo : LogLevel::kError,
-      waits ? "events wait for their topics"
-            : "publishing events was interrupted. It will continue at the ends of the topics",
+  const char* what = "publishing events was interrupted. It will continue at the ends of the topics";
+  if (absl::IsNotFound(failed)) what = "publishing events waits for a topic. Create it, or restart this process";
+  if (absl::IsFailedPrecondition(failed) || absl::IsDataLoss(failed)) what = "publishing events needs an operator";
+  Log(waits ? LogLevel::kInfo : LogLevel::kError, waits ? "events wait for their topics" : what,
       {{"publisher", options.name}, {"error", failed.ToString()}, {"retry_in_ms", absl::ToInt64Milliseconds(delay)}});
 }
 

@@ -171,7 +171,10 @@ absl::Status Listener::Handle(ReceivedBatch batch, Session& session) {
   const bool has_jobs = !jobs.empty();
   if (has_jobs) DAYBOOK_RETURN_IF_ERROR(Process(jobs, session));
   for (const ReceivedEvent& event : batch.events) {
-    if (event.malformed.ok()) NoteLatest(event, checkpoint);
+    if (event.malformed.ok() && NoteLatest(event, checkpoint) && !std::exchange(session.has_logged_gap, true)) {
+      Log(LogLevel::kWarning, "a listener's topic lacks events. Unless that is intended, copy them into the topic",
+          {{"listener", name_}, {"before", event.origin}});
+    }
   }
   checkpoint.set_cursor(batch.cursor);
   if (has_jobs || (batch.cursor != session.stored_cursor && MonotonicNow() >= session.next_idle_write)) {

@@ -64,6 +64,7 @@ class Listener {
     absl::Duration next_idle_write;
     std::set<std::string> skipped_types;
     bool has_logged_repeat = false;
+    bool has_logged_gap = false;
   };
 
   void Run(const std::stop_token& stop);

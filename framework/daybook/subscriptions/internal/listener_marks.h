@@ -10,14 +10,15 @@
 // Precondition of each function: the event is not malformed.
 namespace daybook::subscriptions::internal {
 
-void NoteLatest(const ReceivedEvent& event, v1::ListenerCheckpoint& checkpoint);
+// Returns whether the event follows a gap in its topic.
+bool NoteLatest(const ReceivedEvent& event, v1::ListenerCheckpoint& checkpoint);
 
 // Returns whether the event was seen before an operator resumed the listener on a replaced log.
 bool PrecedesResume(const ReceivedEvent& event, const v1::ListenerCheckpoint& checkpoint);
 
 enum class Repeat : std::uint8_t {
   kNo,
-  kPossibly,   // its topic has had later events, but with gaps
+  kPossibly,   // its topic has had later events, and is not known to have had this one
   kCertainly,  // it lies in a range of positions that its topic has had without gaps
 };
 

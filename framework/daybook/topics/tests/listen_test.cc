@@ -165,15 +165,18 @@ TEST_F(TopicListenTest, AnOldEventThatTheListenerMayHaveMissedBecomesADeadLetter
   Publish();
   const bus::RecordBatch published = Published(4);
   ListenToCopies();
+  ::testing::internal::CaptureStderr();
   for (const std::size_t i : {0U, 2U, 3U}) Copy(published.records()[i]);
   accounts_.AwaitCount("events", "handled", 3);
-  Copy(published.records()[1]);
-  Copy(published.records()[2]);
-  accounts_.AwaitCount("events", "skipped", 1);
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr("a listener's topic lacks events"));
+  for (const bus::Record& record : published.records()) Copy(record);
+  accounts_.AwaitCount("events", "skipped", 3);
   accounts_.Await("/dead-letters", "COMMAND_ID_EXPIRED");
   ASSERT_EQ(accounts_.Letters().size(), 1U);
   EXPECT_EQ(accounts_.Send("POST", "/dead-letters/" + accounts_.Letters()[0] + ":resend?overtaken").status, 200);
   accounts_.AwaitDeposits("a", "1 3 4 2");
+  for (const bus::Record& record : published.records()) Copy(record);
+  accounts_.AwaitCount("events", "skipped", 7);
 }
 
 TEST_F(TopicListenTest, TheOldEventsOfAnEarlierLogBecomeDeadLetters) {

@@ -1,6 +1,5 @@
 #include "daybook/bus/internal/state_record.h"
 
-#include <algorithm>
 #include <string>
 
 #include "absl/strings/numbers.h"
@@ -8,13 +7,14 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/headers.h"
 
 namespace daybook::bus::internal {
 
 std::int64_t EarlierStatesOf(const Record& record) {
-  const auto header = std::ranges::find(record.headers, kEarlierStatesHeader, &Header::name);
+  const std::string_view text = cloudevents::FindHeader(record.headers, kEarlierStatesHeader).value_or("");
   std::int64_t earlier = 0;
-  return header != record.headers.end() && absl::SimpleAtoi(ToAbsl(header->value.value_or("")), &earlier) ? earlier : 0;
+  return absl::SimpleAtoi(ToAbsl(text), &earlier) ? earlier : 0;
 }
 
 absl::StatusOr<OutgoingRecord> EncodeState(std::string_view topic, PartitionId partition, Position position,

@@ -19,7 +19,7 @@ bool PrecedesResume(const ReceivedEvent& event, const v1::ListenerCheckpoint& ch
 enum class Repeat : std::uint8_t {
   kNo,
   kPossibly,   // its topic has had later events, and is not known to have had this one
-  kCertainly,  // it lies in a range of positions that its topic has had without gaps
+  kCertainly,  // the listener has seen every event in a range that includes its position
 };
 
 // Returns whether a topic repeats a Daybook event.

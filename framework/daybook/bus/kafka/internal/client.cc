@@ -84,7 +84,7 @@ rd_kafka_resp_err_t Client::OnRdNew(rd_kafka_t* client, const rd_kafka_conf_t*, 
   const rd_kafka_resp_err_t error =
       rd_kafka_interceptor_add_on_broker_state_change(client, "daybook", OnRdConnection, made.connections_.get());
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return error;
-  if (made.role_ == Role::kConsumer) return ReportRejectedFetches(client, *made.connections_);
+  if (made.role_ == Role::kConsumer) return ReportFetchLines(client, *made.connections_);
   return rd_kafka_interceptor_add_on_thread_start(client, "daybook", OnRdThreadStart, nullptr);
 }
 

@@ -4,11 +4,16 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "daybook/base/log.h"
+#include "daybook/base/strings.h"
 #include "daybook/bus/kafka/internal/properties.h"
 
 namespace daybook::bus::internal {
@@ -25,11 +30,36 @@ rd_kafka_resp_err_t NoteConnections(rd_kafka_t*, rd_kafka_thread_type_t, const c
   return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
 
+// Returns the first "TOPIC [PARTITION]" in a line.
+std::optional<TopicPartition> PartitionInLine(std::string_view line) {
+  for (std::size_t at = line.find(" ["); at != std::string_view::npos; at = line.find(" [", at + 1)) {
+    const std::string_view before = line.substr(0, at);
+    const std::string_view after = line.substr(at + 2);
+    std::int32_t number = 0;
+    if (!absl::SimpleAtoi(ToAbsl(after.substr(0, after.find(']'))), &number)) continue;
+    return TopicPartition{std::string(before.substr(before.rfind(' ') + 1)), BusPartition(number)};
+  }
+  return std::nullopt;
+}
+
+void NoteFetchLine(std::string_view facility, std::string_view line, Connections& connections) {
+  if (facility != "BROKERUA" && facility != "FETCHADD") return;
+  std::optional<TopicPartition> partition = PartitionInLine(line);
+  if (!partition) return;
+  if (facility == "BROKERUA") {
+    connections.OnRejectedFetch(*std::move(partition));
+  } else if (absl::StrContains(ToAbsl(line), "] to fetch list")) {
+    connections.OnFetchingBegins(*std::move(partition));
+  } else if (absl::StrContains(ToAbsl(line), "): queued.")) {  // such as "queued.min.messages exceeded"
+    connections.OnQueueFull();
+  }
+}
+
 // The level is a template argument, because EnableFetchLines raises the client's own level.
 template <int kLevelMax>
 void OnRdLog(const rd_kafka_t* client, int level, const char* facility, const char* text) noexcept {
   Connections* const connections = ConnectionsOfThisThread();
-  if (connections != nullptr && std::string_view(facility) == "BROKERUA") connections->OnRejectedFetch(text);
+  if (connections != nullptr) NoteFetchLine(facility, text, *connections);
   if (level > kLevelMax) return;
   LogLevel as = LogLevel::kInfo;
   if (level <= LOG_WARNING) as = level <= LOG_ERR ? LogLevel::kError : LogLevel::kWarning;
@@ -53,7 +83,7 @@ void EnableFetchLines(rd_kafka_conf_t* conf) {
   rd_kafka_conf_set(conf, "debug", "topic", nullptr, 0);  // adds to the user's contexts
 }
 
-rd_kafka_resp_err_t ReportRejectedFetches(rd_kafka_t* client, Connections& connections) {
+rd_kafka_resp_err_t ReportFetchLines(rd_kafka_t* client, Connections& connections) {
   return rd_kafka_interceptor_add_on_thread_start(client, "daybook", NoteConnections, &connections);
 }
 

@@ -15,17 +15,35 @@ void Connections::OnState(std::int32_t broker, std::string_view state) {
   }
 }
 
-void Connections::OnRejectedFetch(std::string_view line) {
+void Connections::OnRejectedFetch(TopicPartition partition) {
   absl::MutexLock lock(&mu_);
-  rejected_.insert(std::string(" ").append(line));
-  has_rejected_ = true;
+  interruptions_.rejected.insert(std::move(partition));
+  has_interruptions_ = true;
 }
 
-std::set<std::string> Connections::TakeRejectedFetches() {
-  if (!has_rejected_) return {};
+void Connections::OnQueueFull() {
   absl::MutexLock lock(&mu_);
-  has_rejected_ = false;
-  return std::exchange(rejected_, {});
+  was_queue_full_ = true;
+}
+
+void Connections::OnFetchingBegins(TopicPartition partition) {
+  absl::MutexLock lock(&mu_);
+  if (!was_queue_full_) return;
+  interruptions_.resumed.insert(std::move(partition));
+  has_interruptions_ = true;
+}
+
+std::optional<Connections::Interruptions> Connections::TakeInterruptions() {
+  if (!has_interruptions_) return std::nullopt;
+  absl::MutexLock lock(&mu_);
+  has_interruptions_ = false;
+  return std::exchange(interruptions_, {});
+}
+
+void Connections::ForgetPauses() {
+  absl::MutexLock lock(&mu_);
+  was_queue_full_ = false;
+  interruptions_.resumed.clear();
 }
 
 }  // namespace daybook::bus::internal

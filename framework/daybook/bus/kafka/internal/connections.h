@@ -3,12 +3,13 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <set>
-#include <string>
 #include <string_view>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/bus/record.h"
 
 namespace daybook::bus::internal {
 
@@ -21,10 +22,19 @@ class Connections {
   // `state`: librdkafka's name for it. Brokers that have no id yet serve no records.
   void OnState(std::int32_t broker, std::string_view state);
 
-  // `line` is librdkafka's log line about a fetch that a broker has rejected. It contains "TOPIC [PARTITION]".
-  void OnRejectedFetch(std::string_view line);
-  // Returns those lines since the last call, each with a leading space.
-  std::set<std::string> TakeRejectedFetches();
+  // The partitions whose topic may have been recreated between two fetches.
+  struct Interruptions {
+    std::set<TopicPartition> rejected;  // a broker has rejected a fetch
+    std::set<TopicPartition> resumed;   // fetching has continued after the queue was full
+  };
+
+  void OnRejectedFetch(TopicPartition partition);
+  void OnQueueFull();
+  void OnFetchingBegins(TopicPartition partition);
+  // Returns those since the last call.
+  std::optional<Interruptions> TakeInterruptions();
+  // Call it before an assignment whose offsets have just been checked.
+  void ForgetPauses();
 
   // How many were lost.
   std::uint64_t lost() const { return lost_.load(std::memory_order_acquire); }
@@ -35,9 +45,11 @@ class Connections {
  private:
   std::atomic<std::uint64_t> lost_ = 0;
   std::atomic<std::uint32_t> newest_ = 0;
-  std::atomic<bool> has_rejected_ = false;
+  std::atomic<bool> has_interruptions_ = false;
   absl::Mutex mu_;
-  std::set<std::string> rejected_ ABSL_GUARDED_BY(mu_);
+  Interruptions interruptions_ ABSL_GUARDED_BY(mu_);
+  // A full queue also delays the first fetch of other partitions, and librdkafka does not report that.
+  bool was_queue_full_ ABSL_GUARDED_BY(mu_) = false;
   std::set<std::int32_t> up_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -99,8 +99,8 @@ RecordBatch KafkaConsumer::Gathered::Finish() {
   return RecordBatch(std::move(records), std::move(memory));
 }
 
-absl::StatusOr<std::unique_ptr<Consumer>> KafkaConsumer::Make(const BusOptions& kafka, const ConsumerOptions& options,
-                                                              KafkaAdmin& admin) {
+absl::StatusOr<std::unique_ptr<KafkaConsumer>> KafkaConsumer::Make(const BusOptions& kafka,
+                                                                   const ConsumerOptions& options, KafkaAdmin& admin) {
   if (options.queue_bytes_max < 1024)
     return absl::InvalidArgumentError("ConsumerOptions::queue_bytes_max is too small");
   if (options.metadata_interval <= absl::ZeroDuration()) {
@@ -126,7 +126,7 @@ absl::StatusOr<std::unique_ptr<Consumer>> KafkaConsumer::Make(const BusOptions& 
   EnableFetchLines(conf.get());
   DAYBOOK_RETURN_IF_ERROR(client->Start(std::move(conf)));
   rd_kafka_poll_set_consumer(client->get());
-  return std::unique_ptr<Consumer>(new KafkaConsumer(std::move(client), options, admin));
+  return std::unique_ptr<KafkaConsumer>(new KafkaConsumer(std::move(client), options, admin));
 }
 
 KafkaConsumer::KafkaConsumer(std::shared_ptr<Client> client, const ConsumerOptions& options, KafkaAdmin& admin)
@@ -215,6 +215,7 @@ absl::Status KafkaConsumer::Replace(std::vector<std::string> topics, std::span<c
   failure_ = absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(CheckStarts(starts, deadline - MonotonicNow()));
   DAYBOOK_RETURN_IF_ERROR(CheckMarks(starts, deadline - MonotonicNow()));
+  client_->connections().ForgetPauses();
   DAYBOOK_RETURN_IF_ERROR(AssignList(std::vector<Start>(starts.begin(), starts.end())));
   absl::MutexLock lock(&mu_);
   for (const Start& start : starts) {
@@ -233,7 +234,9 @@ absl::Status KafkaConsumer::Replace(std::vector<std::string> topics, std::span<c
 void KafkaConsumer::NoteLeaders() {
   for (auto& [topic, of_topic] : states_) {
     for (std::optional<State>& state : of_topic) {
-      if (state.has_value()) state->leader = std::nullopt;
+      if (!state.has_value()) continue;
+      state->leader = std::nullopt;
+      state->was_paused = false;
     }
   }
   for (const auto& [partition, leader] : std::exchange(checked_leaders_, {})) {
@@ -288,6 +291,7 @@ std::vector<Start> KafkaConsumer::Places() const {
 absl::StatusOr<RecordBatch> KafkaConsumer::Poll(const PollOptions& options) {
   absl::StatusOr<RecordBatch> batch = PollNow(options);
   polled_at_ = MonotonicNow();
+  if (polled_at_ > checker_unused_at_) checker_.reset();
   return batch;
 }
 
@@ -314,7 +318,8 @@ absl::StatusOr<RecordBatch> KafkaConsumer::PollNow(const PollOptions& options) {
     if (is_interrupted_.exchange(false)) deadline = MonotonicNow();
     const int wait_ms = batch.memory->messages.empty() ? ToMilliseconds(deadline - MonotonicNow()) : 0;
     MessageHandle message(rd_kafka_consumer_poll(client_->get(), wait_ms));
-    if (client_->TakeConnectionLost()) {  // what comes now may be of another topic
+    const bool was_frozen = MonotonicNow() - deadline > kUnseen;
+    if (client_->TakeConnectionLost() || was_frozen) {  // what comes now may be of another topic
       check_ = Check::kDue;
       break;
     }
@@ -349,7 +354,7 @@ absl::StatusOr<RecordBatch> KafkaConsumer::PollNow(const PollOptions& options) {
 }
 
 void KafkaConsumer::Take(MessageHandle message, Gathered& batch) {
-  NoteRejectedFetches();
+  NoteInterruptions();
   {
     absl::MutexLock lock(&mu_);
     State* state = Find(rd_kafka_topic_name(message->rkt), message->partition);
@@ -358,6 +363,15 @@ void KafkaConsumer::Take(MessageHandle message, Gathered& batch) {
     if (state->leader.value_or(leader) != leader) {  // does the new one have what was read before?
       check_ = Check::kDue;
       return;
+    }
+    if (state->was_paused && state->last) {
+      mu_.Unlock();  // only this thread changes the states
+      const absl::Status checked = CheckPausedMarks();
+      mu_.Lock();
+      if (!checked.ok()) {
+        check_ = Check::kDue;
+        return;
+      }
     }
     if (!refused_.empty()) NoteRead(rd_kafka_topic_name(message->rkt), message->partition);
     state->leader = leader;

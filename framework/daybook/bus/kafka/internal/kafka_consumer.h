@@ -30,8 +30,8 @@ namespace daybook::bus::internal {
 class KafkaConsumer : public Consumer, public Interruptible {
  public:
   // `admin` outlives it.
-  static absl::StatusOr<std::unique_ptr<Consumer>> Make(const BusOptions& kafka, const ConsumerOptions& options,
-                                                        KafkaAdmin& admin);
+  static absl::StatusOr<std::unique_ptr<KafkaConsumer>> Make(const BusOptions& kafka, const ConsumerOptions& options,
+                                                             KafkaAdmin& admin);
   ~KafkaConsumer() override;
 
   absl::Status AssignTopics(std::vector<std::string> topics, std::span<const Start> starts,
@@ -54,6 +54,7 @@ class KafkaConsumer : public Consumer, public Interruptible {
     std::optional<std::int32_t> leader;
     std::optional<Offset> end;  // where the end was when it was last reached
     bool was_at_end = false;
+    bool was_paused = false;  // since its mark was last checked
   };
   using States = std::map<std::string, std::vector<std::optional<State>>, std::less<>>;  // by topic and partition
   // Messages in the order in which they came; one object keeps them and the client alive.
@@ -69,7 +70,8 @@ class KafkaConsumer : public Consumer, public Interruptible {
   absl::Status BeginCheck(std::span<const Start> starts);
   absl::StatusOr<bool> StepCheck(absl::Duration timeout);
   void CheckAgain(absl::Duration timeout);
-  void NoteRejectedFetches();
+  void NoteInterruptions();
+  absl::Status CheckPausedMarks();
   std::vector<Start> Places() const;
   absl::Status AssignList(const std::vector<Start>& starts);
   void NoteLeaders() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -112,6 +114,8 @@ class KafkaConsumer : public Consumer, public Interruptible {
   std::optional<Start> missing_;                            // a broker does not know it
   absl::Status failure_;                                    // given by every Poll after what was read before it
   absl::Duration reassign_at_ = absl::InfiniteDuration();   // after a refusal
+  std::unique_ptr<KafkaConsumer> checker_;  // checks marks after a pause, so that this client keeps its read-ahead
+  absl::Duration checker_unused_at_;
 
   mutable absl::Mutex mu_;
   States states_ ABSL_GUARDED_BY(mu_);

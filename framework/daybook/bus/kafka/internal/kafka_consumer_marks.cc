@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
@@ -17,6 +16,9 @@ namespace {
 
 constexpr int kLooksMax = 1000;                            // at records in one Poll, once its time is over
 constexpr absl::Duration kMarkTimeout = absl::Seconds(5);  // for the requests about a record that is gone
+constexpr absl::Duration kCheckerTimeout = absl::Seconds(1);
+constexpr absl::Duration kCheckerLifetime = absl::Minutes(1);  // after its last use
+constexpr char kCheckerFetchBytes[] = "65536";  // for each partition; brokers still return one larger batch
 
 absl::Status Recreated(const TopicPartition& partition, const ReadMark& last, std::string_view found) {
   return WithReason(
@@ -111,19 +113,40 @@ absl::StatusOr<bool> KafkaConsumer::CheckMarkIsGone(const TopicPartition& partit
   return true;
 }
 
-// The topic of a rejected fetch may have been recreated before the retry. The partition's next record then starts a
-// check, as if it came from a new leader.
-void KafkaConsumer::NoteRejectedFetches() {
+// After a rejected fetch, the partition's next record starts a check, as if it came from a new leader.
+void KafkaConsumer::NoteInterruptions() {
   constexpr std::int32_t kNoBroker = -2;
-  for (const std::string& line : client_->connections().TakeRejectedFetches()) {
-    for (const Start& place : Places()) {
-      const std::int32_t number = place.partition.partition.value();
-      if (!place.last || !absl::StrContains(line, absl::StrCat(" ", place.partition.topic, " [", number, "]")))
-        continue;
-      const absl::MutexLock lock(&mu_);
-      Find(place.partition.topic, number)->leader = kNoBroker;
-    }
+  const std::optional<Connections::Interruptions> interruptions = client_->connections().TakeInterruptions();
+  if (!interruptions) return;
+  const absl::MutexLock lock(&mu_);
+  for (const TopicPartition& partition : interruptions->rejected) {
+    if (State* state = Find(partition.topic, partition.partition.value())) state->leader = kNoBroker;
   }
+  for (const TopicPartition& partition : interruptions->resumed) {
+    if (State* state = Find(partition.topic, partition.partition.value())) state->was_paused = true;
+  }
+}
+
+// A reader that catches up is paused about once per second, so it cannot afford to discard its read-ahead each time.
+// After an error, the caller starts a full check.
+absl::Status KafkaConsumer::CheckPausedMarks() {
+  std::vector<Start> paused;
+  for (const Start& place : Places()) {
+    const absl::MutexLock lock(&mu_);
+    State& state = *Find(place.partition.topic, place.partition.partition.value());
+    if (place.last && std::exchange(state.was_paused, false)) paused.push_back(place);
+  }
+  if (checker_ == nullptr) {
+    BusOptions kafka = client_->options();
+    kafka.figures = nullptr;
+    kafka.properties["consumer.max.partition.fetch.bytes"] = kCheckerFetchBytes;
+    const ConsumerOptions options = {.name = options_.name + "-check", .isolation = options_.isolation};
+    DAYBOOK_ASSIGN_OR_RETURN(checker_, Make(kafka, options, admin_));
+  }
+  checker_unused_at_ = MonotonicNow() + kCheckerLifetime;
+  const absl::Status checked = checker_->CheckMarks(paused, kCheckerTimeout);
+  if (!checked.ok()) checker_.reset();  // it is still fetching
+  return checked;
 }
 
 void KafkaConsumer::CheckAgain(absl::Duration timeout) {
@@ -154,6 +177,7 @@ void KafkaConsumer::CheckAgain(absl::Duration timeout) {
     absl::MutexLock lock(&mu_);
     NoteLeaders();
   }
+  client_->connections().ForgetPauses();
   failure_ = AssignList(Places());
 }
 

@@ -13,6 +13,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/status.h"
 #include "daybook/bus/kafka/internal/client.h"
 #include "daybook/bus/kafka/internal/kafka_producer.h"
 #include "daybook/bus/kafka/kafka_bus.h"
@@ -483,6 +484,38 @@ TEST(KafkaBrokerFaultsTest, AConnectedReaderNoticesATopicThatIsRefilledBetweenTw
   absl::StatusOr<RecordBatch> batch = RecordBatch();
   while (batch.ok() && batch->empty() && MonotonicNow() < deadline) batch = consumer->Poll({});
   EXPECT_TRUE(absl::IsFailedPrecondition(batch.status())) << batch.status();  // a slow broker changes the reason
+}
+
+// A reader with a full queue sends no fetch that the broker could reject.
+TEST(KafkaBrokerFaultsTest, AReaderWithAFullQueueNoticesARefilledTopic) {
+  const auto bus = *OpenKafkaBus({.brokers = SharedBroker().plain().bootstrap});
+  const std::string topic = NewTopic(*bus);
+  const auto send = [&](std::size_t count, char letter) {
+    const std::string value(2000, letter);
+    const std::vector<OutgoingRecord> records(count, {.topic = topic, .value = value});
+    ASSERT_EQ(SendAndWait(*bus, "test", records, kBrokerLimit), absl::OkStatus());
+  };
+  send(3, 'a');
+  auto consumer = *bus->NewConsumer({.name = "test", .metadata_interval = absl::Hours(1), .queue_bytes_max = 1024});
+  ASSERT_TRUE(consumer->AssignTopics({topic}, {}, kBrokerLimit).ok());
+  const absl::Duration deadline = MonotonicNow() + kBrokerLimit;
+  std::string letters;
+  const auto read_up_to = [&](std::size_t count) -> absl::Status {
+    while (letters.size() < count && MonotonicNow() < deadline) {
+      DAYBOOK_ASSIGN_OR_RETURN(const RecordBatch batch, consumer->Poll({.records_max = 1}));
+      for (const Record& record : batch.records()) letters += record.value->front();
+    }
+    return absl::OkStatus();
+  };
+  ASSERT_EQ(read_up_to(1), absl::OkStatus());
+  send(3, 'b');
+  ASSERT_EQ(read_up_to(4), absl::OkStatus());  // a pause alone is no error
+
+  ASSERT_TRUE(bus->admin().DeleteTopic(topic, kBrokerLimit).ok());
+  ASSERT_TRUE(bus->admin().CreateTopic({.topic = topic}, kBrokerLimit).ok());
+  send(9, 'c');
+  EXPECT_TRUE(absl::IsFailedPrecondition(read_up_to(7)));
+  EXPECT_THAT(letters, ::testing::MatchesRegex("aaab+"));
 }
 
 TEST(KafkaBrokerFaultsTest, ClosingDoesNotWaitForABrokerThatIsAway) {

@@ -28,7 +28,7 @@ daybook_module(bus_runtime
           internal/event_substitute.cc internal/fenced_writer.cc internal/offset_reader.cc
           internal/publisher_checkpoint.cc internal/command_positions.cc
           internal/offset_gaps.cc internal/direct_capture.cc
-          internal/erasing_types.cc internal/route_checks.cc
+          internal/erasing_types.cc internal/route_checks.cc internal/state_changes.cc internal/state_topic_check.cc
   PUBLIC daybook::bus daybook::codec daybook::runtime absl::flat_hash_map
   PRIVATE daybook::proto absl::flat_hash_set absl::synchronization)
 

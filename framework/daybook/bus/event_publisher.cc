@@ -28,7 +28,9 @@
 #include "daybook/bus/internal/publisher_checkpoint.h"
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/route_checks.h"
+#include "daybook/bus/internal/state_changes.h"
 #include "daybook/bus/internal/state_record.h"
+#include "daybook/bus/internal/state_topic_check.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/bus/internal/topic_watch.h"
 #include "daybook/codec/envelope.h"
@@ -67,10 +69,9 @@ struct Ready {
 struct Lane {
   const EventRoute* route = nullptr;
   bool is_public = false;
-  std::size_t events = 0;             // index into the outputs
-  std::optional<std::size_t> states;  // likewise
-  std::unique_ptr<StateFold> fold;    // set iff states is
-  std::vector<std::string> types;     // of the command that is being read
+  std::size_t events = 0;                         // index into the outputs
+  std::optional<std::size_t> states;              // likewise
+  std::optional<internal::StateChanges> changes;  // set iff states is
   internal::ErasingTypes erasing;
 };
 
@@ -135,6 +136,7 @@ struct EventPublisher::Impl {
   void LogFailure(const absl::Status& failed);
   absl::Status Attempt();
   absl::StatusOr<Position> FindWhereToGoOn();
+  absl::Status CheckStates(const Lane& lane);
   absl::StatusOr<std::unique_ptr<Producer>> MakeProducer();
   absl::Status Follow(store::Subscription& log);
   absl::Status CheckFencedTopics();
@@ -333,8 +335,7 @@ absl::Status EventPublisher::Impl::Attempt() {
   DAYBOOK_ASSIGN_OR_RETURN(const Position from, FindWhereToGoOn());
   if (role.filter != nullptr) DAYBOOK_RETURN_IF_ERROR(role.filter->Resume());
   for (Lane& lane : lanes) {
-    lane.types.clear();
-    if (lane.states.has_value()) lane.fold = lane.route->state->NewWith(lane.route->upcasters);
+    if (lane.states.has_value()) lane.changes.emplace(*lane.route);
   }
   deliveries->Restart(from);
   ready_count = 0;
@@ -362,8 +363,21 @@ absl::StatusOr<Position> EventPublisher::Impl::FindWhereToGoOn() {
     watch->Resumed(i, tail.end);
     from = std::min(from, checkpoint.CompleteUpTo(outputs[i].checkpoint_key, tail.position));
   }
+  for (const Lane& lane : lanes) {
+    if (lane.states && (*tails)[*lane.states].may_lack_states) DAYBOOK_RETURN_IF_ERROR(CheckStates(lane));
+  }
   checkpointed = std::min(from, checkpoint.mark.position);
   return from;
+}
+
+absl::Status EventPublisher::Impl::CheckStates(const Lane& lane) {
+  Output& states = outputs[*lane.states];
+  const internal::StateTopicCheck check = {
+      .route = lane.route, .partition = topics[*lane.states].partition, .last = states.last, .may_continue = [this] {
+        return MustEnd() ? absl::CancelledError("the publisher is stopping") : CheckTerm();
+      }};
+  DAYBOOK_ASSIGN_OR_RETURN(states.states, internal::CheckStateTopic(bus, store, check));
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::unique_ptr<Producer>> EventPublisher::Impl::MakeProducer() {
@@ -570,25 +584,14 @@ absl::Status EventPublisher::Impl::PrepareState(const store::EventView& event) {
   Output& states = outputs[*lane.states];
   if (event.position <= states.last) return absl::OkStatus();  // no state ends inside a command, so neither does `last`
   store::EventStore& log = role.filter != nullptr ? role.filter->LogOf(event) : store;
-  DAYBOOK_RETURN_IF_ERROR(Annotate(lane.fold->Apply(event, log), absl::StrCat("position ", event.position.value())));
-  if (const codec::Upcasters& upcasters = lane.route->upcasters; upcasters.IsSplit(event.type)) {
-    DAYBOOK_ASSIGN_OR_RETURN(const auto parts, upcasters.Apply(event.type, event.data));
-    for (const codec::Upcasters::Part& part : parts) lane.types.push_back(part.type);
-  } else {
-    lane.types.emplace_back(upcasters.CurrentType(event.type));
-  }
-  if (event.index + 1 < event.count || lane.types.empty()) return absl::OkStatus();  // empty: all were dropped
-  StateChange change;
-  change.stream = event.stream;
-  change.event_types.swap(lane.types);
-  change.revision = event.revision;
-  DAYBOOK_ASSIGN_OR_RETURN(change.metadata, codec::DecodeEnvelope(event.envelope));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<StateChange> change, lane.changes->Apply(event, log));
+  if (!change) return absl::OkStatus();
   Ready& next = NextReady();
-  next.value = lane.fold->ValueOf(change);
+  next.value = lane.changes->ValueOf(*change);
   DAYBOOK_ASSIGN_OR_RETURN(next.record, internal::EncodeState(states.topic, options.partition, event.position,
-                                                              states.states++, change, next.value, next.headers));
+                                                              states.states++, *change, next.value, next.headers));
   next.output = *lane.states;
-  next.sent = {event.position, read_at, change.metadata.recorded_at};
+  next.sent = {event.position, read_at, change->metadata.recorded_at};
   ++ready_count;
   states.last = event.position;
   return absl::OkStatus();

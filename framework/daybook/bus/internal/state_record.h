@@ -12,7 +12,7 @@
 namespace daybook::bus::internal {
 
 // The header in which a state says how many states its partition had at least before it. Compaction keeps offsets, so a
-// lower offset shows that the topic was recreated.
+// lower offset shows that the topic was recreated or copied.
 inline constexpr std::string_view kEarlierStatesHeader = "daybook.earlier";
 
 // Returns 0 for a record without that header.

@@ -142,18 +142,13 @@ absl::Status ReadBeginning(Bus& bus, const LogTopic& topic, absl::Duration timeo
   }
 }
 
-void CountState(const LogTopic& topic, const Record& record, TopicEnds& ends) {
+void CountState(const Record& record, TopicTail& tail) {
   const std::int64_t earlier = EarlierStatesOf(record);
-  if (earlier <= record.offset.value()) {
-    ends.tail.states = std::max(ends.tail.states, earlier) + 1;
-    return;
+  if (earlier > record.offset.value()) {
+    tail.may_lack_states = true;
+  } else {
+    tail.states = std::max(tail.states, earlier) + 1;
   }
-  ends.gap = WithReason(
-      absl::DataLossError(absl::StrCat(
-          topic.partition.ToString(), " has at offset ", record.offset.value(), " a state that follows ", earlier,
-          " others: the topic was recreated while states were being published, or it is a copy that may lack some. ",
-          "Stop all instances, recreate the topic, and start them: they fill it again")),
-      "EVENTS_MISSING");
 }
 
 absl::StatusOr<TopicEnds> ReadEnds(Bus& bus, const LogTopic& topic, store::EventStore& log, absl::Duration timeout) {
@@ -169,7 +164,7 @@ absl::StatusOr<TopicEnds> ReadEnds(Bus& bus, const LogTopic& topic, store::Event
       if (!context.ok() || context->sequence == Position()) continue;
       ends.events.push_back({context->sequence, context->metadata.event_id});
       ends.tail.position = std::max(ends.tail.position, context->sequence);
-      if (topic.kind == TopicKind::kStates) CountState(topic, record, ends);
+      if (topic.kind == TopicKind::kStates) CountState(record, ends.tail);
     }
     if (ends.events.empty() && batch.size() == count) continue;  // none of all these is ours
     if (topic.kind == TopicKind::kEvents) {

@@ -66,9 +66,10 @@ bool IsTopicConflict(const absl::Status& status);
 
 // Where a topic ends.
 struct TopicTail {
-  Position position;        // the highest one; 0 = there is none
-  Offset end;               // after the last record
-  std::int64_t states = 0;  // how many a state topic has had at least
+  Position position;             // the highest one; 0 = there is none
+  Offset end;                    // after the last record
+  std::int64_t states = 0;       // how many a state topic has had at least
+  bool may_lack_states = false;  // its offsets show that it was copied or recreated (state_topic_check.h)
 };
 
 // Compares the first and last records of each topic with the log, and returns the tails in the order of `topics`.

@@ -13,6 +13,8 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/trace.h"
 #include "daybook/base/uuid_source.h"
+#include "daybook/bus/internal/state_record.h"
+#include "daybook/bus/send_and_wait.h"
 #include "daybook/bus/tests/crashing_bus.h"
 #include "daybook/bus/tests/published_log.h"
 #include "daybook/codec/envelope.h"
@@ -220,6 +222,7 @@ TEST_F(EventPublisherTest, ATopicMadeAnewUnderARunningPublisherStopsItAndTheNext
   for (const char* const topic : {kAccounts, kAccountStates, kTags}) {
     bus_ = BusWithTopics();
     const auto publisher = Start();
+    log_.Append("idle", {Deposited(1, "a")});
     Fill(log_, 12);
     EXPECT_TRUE(WaitUntilPublished(*publisher));
     ASSERT_TRUE(bus_->admin().DeleteTopic(topic, kLimit).ok());
@@ -233,6 +236,37 @@ TEST_F(EventPublisherTest, ATopicMadeAnewUnderARunningPublisherStopsItAndTheNext
     const auto next = Start();
     EXPECT_TRUE(Eventually([&] { return ReasonOf(next->Readiness()) == "EVENTS_MISSING"; }))
         << topic << ": " << next->Readiness();
+  }
+}
+
+TEST_F(EventPublisherTest, ACopyOfACompactedStateTopicIsAcceptedIfItHasEveryAggregate) {
+  for (const std::size_t copied : {3U, 2U}) {
+    AccountLog log;
+    bus_ = BusWithTopics();
+    log.Append("gone", {Deposited(1, "a")});
+    log.Append("gone", {Withdrawn(2)});  // compaction also removes its tombstone
+    Fill(log, 12);
+    (*EventPublisher::Start(Publishing(), *bus_, log.store()))->Stop(kLimit);
+    const RecordBatch states = ReadTopic(*bus_, kAccountStates);
+    ASSERT_TRUE(bus_->admin().DeleteTopic(kAccountStates, kLimit).ok());
+    ASSERT_TRUE(bus_->admin().CreateTopic({.topic = kAccountStates}, kLimit).ok());
+    for (const Record& state : std::span(states.records()).last(copied)) {
+      const OutgoingRecord copy{
+          .topic = kAccountStates, .key = state.key, .value = state.value, .headers = state.headers};
+      ASSERT_EQ(SendAndWait(*bus_, "test", {&copy, 1}, kLimit), absl::OkStatus());
+    }
+    log.Append("gone", {Deposited(5, "a")});
+    log.Append("new", {Deposited(5, "a")});
+    const auto publisher = *EventPublisher::Start(Publishing(), *bus_, log.store());
+    if (copied == 2) {
+      EXPECT_TRUE(Eventually([&] { return ReasonOf(publisher->Readiness()) == "EVENTS_MISSING"; }));
+      EXPECT_THAT(publisher->Readiness().ToString(), HasSubstr("lacks the state of account/account0"));
+      continue;
+    }
+    ASSERT_TRUE(Eventually([&] { return publisher->stats().published == log.end(); })) << publisher->Readiness();
+    const RecordBatch continued = ReadTopic(*bus_, kAccountStates);
+    ASSERT_EQ(continued.size(), 5U);
+    EXPECT_LE(internal::EarlierStatesOf(continued.records().back()), 4);
   }
 }
 

@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/config.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -20,6 +21,7 @@
 #include "daybook/bus/event_record.h"
 #include "daybook/subscriptions/internal/listener_source.h"
 #include "daybook/subscriptions/serve.h"
+#include "daybook/topics/internal/repeat_finder.h"
 #include "daybook/topics/kafka_settings.h"
 
 DAYBOOK_FLAG(std::vector<std::string>, listen_topics, "Listeners", {},
@@ -38,6 +40,7 @@ using subscriptions::internal::ValuesForListener;
 using Places = std::map<bus::TopicPartition, bus::Start>;
 
 constexpr absl::Duration kAssignTimeout = absl::Seconds(10);
+constexpr absl::Duration kFinderLifetime = absl::Minutes(1);  // after its last use
 
 // The consumer's errors with this code mean that a topic was recreated, or has lost records.
 absl::Status AsLogReplaced(const absl::Status& error) {
@@ -158,17 +161,18 @@ ReceivedEvent ReceivedEventOf(const bus::Record& record, const std::string& orig
 
 class TopicReader final : public SourceReader {
  public:
-  TopicReader(const ListenerPart& listener, std::unique_ptr<bus::Consumer> consumer, std::vector<std::string> topics,
-              Places places, absl::Status expired)
-      : is_foreign_(listener.is_foreign()),
+  TopicReader(const ListenerPart& listener, bus::Bus& bus, std::unique_ptr<bus::Consumer> consumer,
+              std::vector<std::string> topics, Places places, absl::Status expired)
+      : name_(listener.name),
+        is_foreign_(listener.is_foreign()),
+        bus_(bus),
         consumer_(std::move(consumer)),
         topics_(std::move(topics)),
         expired_(std::move(expired)),
         places_(std::move(places)) {}
 
   absl::StatusOr<std::optional<ReceivedBatch>> Read() override {
-    const absl::StatusOr<bus::RecordBatch> polled =
-        consumer_->Poll({.timeout = subscriptions::internal::kListenerPoll});
+    absl::StatusOr<bus::RecordBatch> polled = consumer_->Poll({.timeout = subscriptions::internal::kListenerPoll});
     if (!polled.ok()) return AsLogReplaced(polled.status());
     ReceivedBatch batch;
     for (const bus::Record& record : polled->records()) {
@@ -193,7 +197,27 @@ class TopicReader final : public SourceReader {
     batch.expired = expired_;
     batch.is_caught_up = polled->empty() && consumer_->CaughtUp() && consumer_->health().ok();
     batch.warning = Warning();
+    last_read_ = *std::move(polled);
     return batch;
+  }
+
+  // Each record is one event, unless the listener is for other producers' events. It never asks about those.
+  absl::Status MarkRepeats(std::span<const std::size_t> indexes, ReceivedBatch& batch,
+                           const std::stop_token& stop) override {
+    if (indexes.empty()) {
+      if (MonotonicNow() > finder_unused_at_) finder_.reset();
+      return absl::OkStatus();
+    }
+    if (!finder_) {
+      DAYBOOK_ASSIGN_OR_RETURN(auto consumer, bus_.NewConsumer({.name = "repeats-" + name_}));
+      finder_.emplace(std::move(consumer));
+    }
+    std::vector<const bus::Record*> records;
+    for (const std::size_t i : indexes) records.push_back(&last_read_.records()[i]);
+    DAYBOOK_ASSIGN_OR_RETURN(const std::set<const bus::Record*> repeats, finder_->Find(records, stop));
+    for (const std::size_t i : indexes) batch.events[i].is_repeat = repeats.contains(&last_read_.records()[i]);
+    finder_unused_at_ = MonotonicNow() + kFinderLifetime;
+    return absl::OkStatus();
   }
 
  private:
@@ -207,11 +231,16 @@ class TopicReader final : public SourceReader {
     return "";
   }
 
+  const std::string name_;
   const bool is_foreign_;
+  bus::Bus& bus_;
   const std::unique_ptr<bus::Consumer> consumer_;
   const std::vector<std::string> topics_;
   const absl::Status expired_;
   Places places_;
+  bus::RecordBatch last_read_;
+  std::optional<RepeatFinder> finder_;
+  absl::Duration finder_unused_at_;
 };
 
 absl::StatusOr<Connector> TopicConnector(const ListenerPart& listener, bus::Bus& bus, std::vector<std::string> topics) {
@@ -232,7 +261,8 @@ absl::StatusOr<Connector> TopicConnector(const ListenerPart& listener, bus::Bus&
     std::vector<bus::Start> starts;
     for (const auto& entry : places) starts.push_back(entry.second);
     DAYBOOK_RETURN_IF_ERROR(AsLogReplaced(consumer->AssignTopics(topics, starts, timeout)));
-    return std::make_unique<TopicReader>(listener, std::move(consumer), topics, std::move(places), std::move(expired));
+    return std::make_unique<TopicReader>(listener, bus, std::move(consumer), topics, std::move(places),
+                                         std::move(expired));
   });
 }
 

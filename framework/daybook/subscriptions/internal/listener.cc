@@ -29,19 +29,18 @@ observe::Counter EventCounter(observe::Metrics& metrics, const std::string& list
 }
 
 // Command ids suppress the repeats of a younger event, so only an older one needs the marks.
-Repeat LateRepeatOf(const ReceivedEvent& event, const Checkpoint& checkpoint,
-                    const runtime::PartitionOptions& options) {
-  const Repeat repeat = RepeatOf(event, checkpoint);
-  if (repeat == Repeat::kNo) return repeat;
+Order OrderIfOld(const ReceivedEvent& event, const Checkpoint& checkpoint, const runtime::PartitionOptions& options) {
+  const Order order = OrderOf(event, checkpoint);
+  if (order == Order::kInOrder) return order;
   const absl::Duration age = ToAbslTime(options.clock->Now()) - ToAbslTime(event.metadata.recorded_at);
-  return age > options.outcome_retention * kTrustedShareOfRetention ? repeat : Repeat::kNo;
+  return age > options.outcome_retention * kTrustedShareOfRetention ? order : Order::kInOrder;
 }
 
 absl::Status PossibleRepeat() {
   return WithReason(absl::FailedPreconditionError(
-                        "the event follows later ones on its topic, and may be a repeat. Its outcomes may have expired "
-                        "(--outcome_retention). Check the aggregates: discard the letter if the commands took effect, "
-                        "and resend it otherwise"),
+                        "the event follows later ones on its topic, and may repeat a record that the topic no longer "
+                        "has. Its outcomes may have expired (--outcome_retention). Check the aggregates: discard the "
+                        "letter if the commands took effect, and resend it otherwise"),
                     "COMMAND_ID_EXPIRED");
 }
 
@@ -135,11 +134,31 @@ absl::Status Listener::Follow(Session& session, const std::stop_token& stop) {
     if (!batch) continue;
     if (batch->Advances(std::exchange(cursor, batch->cursor))) StopAwaitingSource();
     if (!is_resumed) DAYBOOK_RETURN_IF_ERROR(batch->expired);
+    DAYBOOK_RETURN_IF_ERROR(reader->MarkRepeats(PossibleRepeats(*batch, session.checkpoint), *batch, stop));
     absl::MutexLock lock(&store_.mutex());
     if (session.resumes != resumes_) break;
     DAYBOOK_RETURN_IF_ERROR(Handle(*std::move(batch), session));
   }
   return absl::OkStatus();
+}
+
+// A search in vain reads the whole topic. It is limited to events that then start a mark or become dead letters.
+std::vector<std::size_t> Listener::PossibleRepeats(const ReceivedBatch& batch, const Checkpoint& checkpoint) {
+  std::vector<std::size_t> indexes;
+  for (std::size_t i = 0; i < batch.events.size(); ++i) {
+    const ReceivedEvent& event = batch.events[i];
+    if (!event.malformed.ok() || event.is_placeholder) continue;
+    const Order order = OrderIfOld(event, checkpoint, store_.options());
+    if (order == Order::kInOrder || PrecedesResume(event, checkpoint)) continue;
+    if (order == Order::kBehindLane) {
+      if (!dispatcher_.Handles(event)) continue;
+      const absl::MutexLock lock(&store_.mutex());  // a resend calls the same functions
+      const EventJob job = dispatcher_.Prepare(event);
+      if (job.commands.empty() && job.failure.ok()) continue;
+    }
+    indexes.push_back(i);
+  }
+  return indexes;
 }
 
 bool Listener::IsWanted(const ReceivedEvent& event, Session& session) const {
@@ -148,7 +167,7 @@ bool Listener::IsWanted(const ReceivedEvent& event, Session& session) const {
     return false;
   }
   if (PrecedesResume(event, session.checkpoint)) return false;
-  if (LateRepeatOf(event, session.checkpoint, store_.options()) != Repeat::kCertainly) return true;
+  if (!event.is_repeat) return true;
   if (!std::exchange(session.has_logged_repeat, true)) {
     Log(LogLevel::kWarning,
         "a listener skips old events that their topic repeats. To handle one again, add the header ce_replay",
@@ -164,14 +183,15 @@ absl::Status Listener::Handle(ReceivedBatch batch, Session& session) {
   for (const ReceivedEvent& event : batch.events) {
     if (event.is_placeholder || (event.malformed.ok() && !IsWanted(event, session))) continue;
     EventJob& job = jobs.emplace_back(dispatcher_.Prepare(event));
-    if (!job.commands.empty() && LateRepeatOf(event, checkpoint, store_.options()) == Repeat::kPossibly) {
+    if (!job.commands.empty() && OrderIfOld(event, checkpoint, store_.options()) == Order::kBehindLane) {
       job.failure = PossibleRepeat();
     }
   }
   const bool has_jobs = !jobs.empty();
   if (has_jobs) DAYBOOK_RETURN_IF_ERROR(Process(jobs, session));
   for (const ReceivedEvent& event : batch.events) {
-    if (event.malformed.ok() && NoteLatest(event, checkpoint) && !std::exchange(session.has_logged_gap, true)) {
+    if (!event.malformed.ok() || event.is_repeat) continue;  // a repeat would start its lane's mark too low
+    if (NoteLatest(event, checkpoint) && !std::exchange(session.has_logged_gap, true)) {
       Log(LogLevel::kWarning, "a listener's topic lacks events. Unless that is intended, copy them into the topic",
           {{"listener", name_}, {"before", event.origin}});
     }

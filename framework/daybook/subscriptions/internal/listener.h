@@ -69,6 +69,8 @@ class Listener {
 
   void Run(const std::stop_token& stop);
   absl::Status Follow(Session& session, const std::stop_token& stop);
+  // Returns the indexes of the events that need SourceReader::MarkRepeats.
+  std::vector<std::size_t> PossibleRepeats(const ReceivedBatch& batch, const v1::ListenerCheckpoint& checkpoint);
   // Returns false for an event to skip. Precondition: it is not malformed.
   bool IsWanted(const ReceivedEvent& event, Session& session) const;
   absl::Status Handle(ReceivedBatch batch, Session& session);

@@ -16,14 +16,14 @@ bool NoteLatest(const ReceivedEvent& event, v1::ListenerCheckpoint& checkpoint);
 // Returns whether the event was seen before an operator resumed the listener on a replaced log.
 bool PrecedesResume(const ReceivedEvent& event, const v1::ListenerCheckpoint& checkpoint);
 
-enum class Repeat : std::uint8_t {
-  kNo,
-  kPossibly,   // its topic has had later events, and is not known to have had this one
-  kCertainly,  // the listener has seen every event in a range that includes its position
+enum class Order : std::uint8_t {
+  kInOrder,
+  kBehindOthers,  // its lane has no mark, but the listener has seen later events of its category
+  kBehindLane,    // its lane has had later events
 };
 
-// Returns whether a topic repeats a Daybook event.
-Repeat RepeatOf(const ReceivedEvent& event, const v1::ListenerCheckpoint& checkpoint);
+// Only a Daybook event from a topic can be behind, and it may then be a repeat.
+Order OrderOf(const ReceivedEvent& event, const v1::ListenerCheckpoint& checkpoint);
 
 }  // namespace daybook::subscriptions::internal
 

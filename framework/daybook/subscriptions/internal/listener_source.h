@@ -5,6 +5,8 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,6 +39,7 @@ struct ReceivedEvent {
   Position previous;  // of the event that its publisher sent to the topic before it
   // It stands for a private event. Its `lane` is the prefix of the lanes that it can belong to.
   bool is_placeholder = false;
+  bool is_repeat = false;  // set by SourceReader::MarkRepeats
 };
 
 // Sets what follows from the event itself, and is therefore equal on a topic and in an archive.
@@ -64,6 +67,13 @@ class SourceReader {
   // Returns the next batch, which may be empty, or nullopt if none arrives within kListenerPoll. An error ends the
   // connection. Its reason is LOG_REPLACED if the source cannot continue from the cursor.
   virtual absl::StatusOr<std::optional<ReceivedBatch>> Read() = 0;
+
+  // Sets `is_repeat` for the events at these indexes that the source also has at an earlier place. `batch` is the last
+  // one that was read. It may read the whole source. An error ends the connection.
+  virtual absl::Status MarkRepeats(std::span<const std::size_t> /*indexes*/, ReceivedBatch& /*batch*/,
+                                   const std::stop_token& /*stop*/) {
+    return absl::OkStatus();
+  }
 };
 
 // A probe gives up after kListenerProbeTimeout, and leaves the source's metrics alone.

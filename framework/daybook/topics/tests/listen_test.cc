@@ -179,23 +179,70 @@ TEST_F(TopicListenTest, AnOldEventThatTheListenerMayHaveMissedBecomesADeadLetter
   accounts_.AwaitCount("events", "skipped", 7);
 }
 
-TEST_F(TopicListenTest, TheOldEventsOfAnEarlierLogBecomeDeadLetters) {
-  tabs_.Order("b", 1);
-  Publish();
-  const bus::RecordBatch earlier = Published(1);
+TEST_F(TopicListenTest, TheOldEventsOfAnotherLogBecomeDeadLetters) {
+  Service other;
+  other.Start();
+  other.Order("b", 1);
+  tabs_.Order("a", 2);
+  for (const int cents : {6, 7, 8}) other.Order("b", cents);  // between two events that the listener sees
+  for (const int cents : {4, 5}) tabs_.Order("a", cents);
+  Publish(other);
+  const bus::RecordBatch of_other = Published(4);
   publisher_.reset();
   ASSERT_EQ(bus_->admin().DeleteTopic(kTabsTopic, kBusTimeout), absl::OkStatus());
-  Service successor;
-  successor.Start();
-  successor.Order("a", 2);
-  Publish(successor);
-  const bus::RecordBatch later = Published(1);
+  Publish();
+  const bus::RecordBatch published = Published(3);
   publisher_.reset();
   ListenToCopies();
-  Copy(later.records()[0]);
-  accounts_.AwaitCount("events", "handled", 1);
-  Copy(earlier.records()[0]);
+  for (const bus::Record& record : published.records()) Copy(record);
+  accounts_.AwaitCount("events", "handled", 3);
+  for (const bus::Record& record : of_other.records()) Copy(record);
+  accounts_.AwaitCount("events", "dead_lettered", 4);
   accounts_.Await("/dead-letters", "COMMAND_ID_EXPIRED");
+}
+
+TEST_F(TopicListenTest, ARepeatOfARecordThatHasExpiredBecomesADeadLetter) {
+  for (const int cents : {1, 2}) tabs_.Order("a", cents);
+  Publish();
+  const bus::RecordBatch published = Published(2);
+  ListenToCopies();
+  for (const bus::Record& record : published.records()) Copy(record);
+  accounts_.AwaitCount("events", "handled", 2);
+  ASSERT_TRUE(bus_->admin().DeleteRecords({kCopiesTopic, bus::BusPartition(0)}, bus::Offset(1), kBusTimeout).ok());
+  for (const bus::Record& record : published.records()) Copy(record);
+  accounts_.AwaitCount("events", "dead_lettered", 1);
+  accounts_.AwaitCount("events", "skipped", 1);
+  EXPECT_EQ(accounts_.Deposits("a"), "1 2");
+}
+
+TEST_F(TopicListenTest, OldRepeatsAreSkippedInAnyOrder) {
+  for (const int cents : {1, 2, 3}) tabs_.Order("a", cents);
+  Publish();
+  const bus::RecordBatch published = Published(3);
+  ListenToCopies();
+  for (const bus::Record& record : published.records()) Copy(record);
+  accounts_.AwaitCount("events", "handled", 3);
+  int skipped = 0;
+  for (const std::size_t i : {1U, 2U, 0U, 0U}) {
+    Copy(published.records()[i]);
+    accounts_.AwaitCount("events", "skipped", ++skipped);
+  }
+  EXPECT_EQ(accounts_.Deposits("a"), "1 2 3");
+}
+
+// The marks of an earlier release have no lanes, and neither have those of a replay.
+TEST_F(TopicListenTest, OldRepeatsAreSkippedWithoutTheMarkOfTheirLane) {
+  for (const int cents : {1, 2}) tabs_.Order("a", cents);
+  Publish();
+  const bus::RecordBatch published = Published(2);
+  ListenToCopies();
+  for (const bus::Record& record : published.records()) Copy(record, {{"ce_replay", "refill"}});
+  accounts_.AwaitCount("events", "handled", 2);
+  int skipped = 0;
+  for (const bus::Record& record : published.records()) {
+    Copy(record);
+    accounts_.AwaitCount("events", "skipped", ++skipped);
+  }
 }
 
 TEST_F(TopicListenTest, TheOldEventsOfAnotherTimelineAreNoRepeats) {

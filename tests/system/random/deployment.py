@@ -157,6 +157,8 @@ class Deployment(contextlib.ExitStack):
             flags |= {"read_clients_header": "x-read", "write_clients_header": "x-write", "roles_header": "x-roles"}
         if self.plan.has("edition"):
             flags["edition"] = 2027
+        if self.plan.has("short_fetch_queue"):  # a reader that catches up pauses, and then checks its topic
+            flags["kafka_properties"] = "consumer.queued.min.messages=50"
         if self.plan.has("postgres"):
             flags["postgres_url"] = self.servers.postgres.url(DATABASE)
         return flags | (TIGHT_LIMITS if self.plan.has("tight_limits") else {})

@@ -16,11 +16,11 @@ FEATURES = {
     "stored_timers": "outbox", "frequent_sweeps": "erasure",
     "retention": "replicated", "query_service": "replicated", "quick_moves": "copies", "four_instances": "copies",
     "zones": "copies", "edition": "", "protect": "rules", "pinned": "partitions", "continuous_backup": "single",
-    "timed_erasure": "outbox", "topic_listener": "listener_and_topics",
+    "timed_erasure": "outbox", "topic_listener": "listener_and_topics", "short_fetch_queue": "kafka",
 }
 FEATURE_SHARES = {"topics": 0.25, "stored_timers": 0.15, "query_service": 0.25, "four_instances": 0.3,
                   "heavy_load": 0.2, "frequent_sweeps": 0.35, "zones": 0.3, "pinned": 0.4,
-                  "continuous_backup": 0.4, "timed_erasure": 0.4}
+                  "continuous_backup": 0.4, "timed_erasure": 0.4, "short_fetch_queue": 0.3}
 FAULTS = {
     "kill": "", "crash_loop": "", "freeze": "", "full_disk": "", "hanging_disk": "", "failing_sync": "",
     "cut_peers": "peers", "cut_kafka": "kafka", "cut_postgres": "postgres", "cut_everything": "peers",

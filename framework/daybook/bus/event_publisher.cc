@@ -75,6 +75,8 @@ struct Lane {
   internal::ErasingTypes erasing;
 };
 
+bool NeedsOperator(const absl::Status& error) { return absl::IsFailedPrecondition(error) || absl::IsDataLoss(error); }
+
 // The command's way through the log and onto the topic, as steps of its trace.
 void TracePublished(const internal::Deliveries::Sent& sent, const std::string& topic, const Clock& clock) {
   const Timestamp read_at = FromAbslTime(ToAbslTime(clock.Now()) - (clock.Monotonic() - sent.read_at));
@@ -269,8 +271,7 @@ void EventPublisher::Impl::Run() {
     if (Done(TopicKind::kEvents) > before) backoff.Reset();
     delay = backoff.Next();
     LogFailure(failed);
-    WaitForStop(delay);
-    if (MustEnd()) return;
+    if ((WaitForStop(delay) && NeedsOperator(failed)) || MustEnd()) return;
     absl::MutexLock lock(&mu);
     ++restarts;
   }
@@ -310,7 +311,7 @@ void EventPublisher::Impl::LogFailure(const absl::Status& failed) {
   if (waits && std::exchange(has_said_that_it_waits, true)) return;
   const char* what = "publishing events was interrupted. It will continue at the ends of the topics";
   if (absl::IsNotFound(failed)) what = "publishing events waits for a topic. Create it, or restart this process";
-  if (absl::IsFailedPrecondition(failed) || absl::IsDataLoss(failed)) what = "publishing events needs an operator";
+  if (NeedsOperator(failed)) what = "publishing events needs an operator";
   Log(waits ? LogLevel::kInfo : LogLevel::kError, waits ? "events wait for their topics" : what,
       {{"publisher", options.name}, {"error", failed.ToString()}, {"retry_in_ms", absl::ToInt64Milliseconds(delay)}});
 }

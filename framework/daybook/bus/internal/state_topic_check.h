@@ -18,10 +18,11 @@ struct StateTopicCheck {
   std::function<absl::Status()> may_continue;  // is called often; an error ends the check
 };
 
-// Checks that a state topic has every aggregate that exists at `last`. This tells the copy of a compacted topic from a
-// topic that was recreated while states were being published. It reads the whole partition, and the log up to `last`.
+// Checks that a state topic has the latest state of each aggregate that has not changed since `last`. This tells the
+// copy of a compacted topic from a topic that was recreated while states were being published. It reads the whole
+// partition, and the log up to `last`.
 //
-// Returns the number of records in the partition. kDataLoss with reason EVENTS_MISSING names an aggregate that it lacks.
+// Returns the number of records in the partition. kDataLoss with reason EVENTS_MISSING names an aggregate.
 absl::StatusOr<std::int64_t> CheckStateTopic(Bus& bus, store::EventStore& log, const StateTopicCheck& check);
 
 }  // namespace daybook::bus::internal

@@ -239,34 +239,37 @@ TEST_F(EventPublisherTest, ATopicMadeAnewUnderARunningPublisherStopsItAndTheNext
   }
 }
 
-TEST_F(EventPublisherTest, ACopyOfACompactedStateTopicIsAcceptedIfItHasEveryAggregate) {
-  for (const std::size_t copied : {3U, 2U}) {
-    AccountLog log;
-    bus_ = BusWithTopics();
-    log.Append("gone", {Deposited(1, "a")});
-    log.Append("gone", {Withdrawn(2)});  // compaction also removes its tombstone
-    Fill(log, 12);
-    (*EventPublisher::Start(Publishing(), *bus_, log.store()))->Stop(kLimit);
-    const RecordBatch states = ReadTopic(*bus_, kAccountStates);
+TEST_F(EventPublisherTest, ACopyOfACompactedStateTopicIsAcceptedIfItHasEveryState) {
+  log_.Append("gone", {Deposited(1, "a")});
+  log_.Append("gone", {Withdrawn(2)});
+  for (const char* const key : {"a", "a", "b", "last"}) log_.Append(key, {Deposited(1, "a")});
+  log_.Append("b", {Withdrawn(2)});
+  Start()->Stop(kLimit);
+  const RecordBatch states = ReadTopic(*bus_, kAccountStates);
+  log_.Append("new", {Deposited(5, "a")});
+  // The indexes of the copied states, and the aggregate that is then wrong. Compaction also removes tombstones.
+  const std::vector<std::pair<std::vector<std::size_t>, std::string>> copies = {
+      {{5, 6}, "a"}, {{2, 5, 6}, "a"}, {{0, 3, 5, 6}, "gone"}, {{1, 3, 5, 6}, ""}, {{3, 5}, ""}};
+  for (const auto& [copied, wrong] : copies) {
     ASSERT_TRUE(bus_->admin().DeleteTopic(kAccountStates, kLimit).ok());
     ASSERT_TRUE(bus_->admin().CreateTopic({.topic = kAccountStates}, kLimit).ok());
-    for (const Record& state : std::span(states.records()).last(copied)) {
+    for (const std::size_t index : copied) {
+      const Record& state = states.records()[index];
       const OutgoingRecord copy{
           .topic = kAccountStates, .key = state.key, .value = state.value, .headers = state.headers};
       ASSERT_EQ(SendAndWait(*bus_, "test", {&copy, 1}, kLimit), absl::OkStatus());
     }
-    log.Append("gone", {Deposited(5, "a")});
-    log.Append("new", {Deposited(5, "a")});
-    const auto publisher = *EventPublisher::Start(Publishing(), *bus_, log.store());
-    if (copied == 2) {
+    const auto publisher = Start();
+    if (!wrong.empty()) {
       EXPECT_TRUE(Eventually([&] { return ReasonOf(publisher->Readiness()) == "EVENTS_MISSING"; }));
-      EXPECT_THAT(publisher->Readiness().ToString(), HasSubstr("lacks the state of account/account0"));
+      EXPECT_THAT(publisher->Readiness().ToString(), HasSubstr("state of account/" + wrong + ":"));
+      publisher->Stop(absl::InfiniteDuration());  // it does not wait for an operator
       continue;
     }
-    ASSERT_TRUE(Eventually([&] { return publisher->stats().published == log.end(); })) << publisher->Readiness();
+    ASSERT_TRUE(WaitUntilPublished(*publisher)) << publisher->Readiness();
     const RecordBatch continued = ReadTopic(*bus_, kAccountStates);
-    ASSERT_EQ(continued.size(), 5U);
-    EXPECT_LE(internal::EarlierStatesOf(continued.records().back()), 4);
+    EXPECT_EQ(continued.records().back().key, "new");
+    EXPECT_EQ(internal::EarlierStatesOf(continued.records().back()), continued.records().back().offset.value());
   }
 }
 

@@ -9,6 +9,7 @@ daybook_module(bus
           kept_topic.cc memory/internal/broker.cc memory/internal/groups.cc
           memory/internal/memory_consumer.cc memory/internal/memory_producer.cc memory/internal/topics.cc
           memory/memory_bus.cc new_topic.cc record.cc send_and_wait.cc tail.cc transaction.cc
+          internal/read_mark.cc internal/repeat_finder.cc
   PUBLIC daybook::base daybook::cloudevents daybook::store absl::any_invocable
   PRIVATE absl::str_format absl::synchronization)
 
@@ -37,7 +38,8 @@ daybook_module(kafka
   HEADERS kafka/kafka_bus.h
   SOURCES kafka/kafka_bus.cc kafka/internal/attempt.cc kafka/internal/client.cc
           kafka/internal/client_log.cc kafka/internal/connections.cc
-          kafka/internal/figures.cc kafka/internal/kafka_admin.cc
+          kafka/internal/figures.cc
+          kafka/internal/incoming.cc kafka/internal/kafka_admin.cc
             kafka/internal/kafka_admin_groups.cc kafka/internal/kafka_consumer.cc
           kafka/internal/kafka_consumer_marks.cc kafka/internal/kafka_membership.cc kafka/internal/kafka_producer.cc
           kafka/internal/kafka_transaction.cc kafka/internal/outgoing.cc kafka/internal/rd_status.cc

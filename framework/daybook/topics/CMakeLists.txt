@@ -5,7 +5,7 @@ daybook_module(topics
           kafka.h
   SOURCES bus_figures.cc cluster.cc cluster_import.cc cluster_page.cc cluster_report.cc cluster_watch.cc
           command_metrics.cc copy_folders.cc kafka.cc kafka_settings.cc listen.cc store_folders.cc
-          internal/oidc_tokens.cc internal/repeat_finder.cc internal/schemas_topic.cc internal/topic_copies.cc
+          internal/oidc_tokens.cc internal/schemas_topic.cc internal/topic_copies.cc
           internal/cluster/backup_catch_up.cc internal/cluster/borrowed_replicas.cc
           internal/cluster/checkpoint_advance.cc internal/cluster/cluster_probes.cc internal/cluster/expired_replica.cc
           internal/cluster/idle_processes.cc internal/cluster/journal_cut.cc internal/cluster/journal_start.cc

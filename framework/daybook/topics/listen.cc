@@ -1,6 +1,7 @@
 // A listener's source over event topics. Its cursor is "TOPIC PARTITION OFFSET TIME" of the last record of each
 // partition, separated by semicolons. Before it, an entry with the time 0 names a later offset that was passed without
-// a record: the marker of a transaction, or the last record that had expired when the listener was resumed.
+// a record: the marker of a transaction, or the last record that had expired when the listener was resumed. An
+// entry with the offset -1 has the last record's digest as its time. Earlier releases override it with the next entry.
 #include "daybook/topics/listen.h"
 
 #include <algorithm>
@@ -19,9 +20,10 @@
 #include "daybook/base/uuid_source.h"
 #include "daybook/bus/dead_letter.h"
 #include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/read_mark.h"
+#include "daybook/bus/internal/repeat_finder.h"
 #include "daybook/subscriptions/internal/listener_source.h"
 #include "daybook/subscriptions/serve.h"
-#include "daybook/topics/internal/repeat_finder.h"
 #include "daybook/topics/kafka_settings.h"
 
 DAYBOOK_FLAG(std::vector<std::string>, listen_topics, "Listeners", {},
@@ -39,6 +41,7 @@ using subscriptions::internal::SourceReader;
 using subscriptions::internal::ValuesForListener;
 using Places = std::map<bus::TopicPartition, bus::Start>;
 
+constexpr std::int64_t kDigestEntry = -1;
 constexpr absl::Duration kAssignTimeout = absl::Seconds(10);
 constexpr absl::Duration kFinderLifetime = absl::Minutes(1);  // after its last use
 
@@ -49,6 +52,7 @@ absl::Status AsLogReplaced(const absl::Status& error) {
 
 absl::StatusOr<Places> ParseCursor(const std::string& cursor, const std::vector<std::string>& topics) {
   Places places;
+  std::map<bus::TopicPartition, std::uint32_t> digests;
   for (const absl::string_view entry : absl::StrSplit(cursor, ';', absl::SkipEmpty())) {
     const std::vector<std::string> fields = absl::StrSplit(entry, ' ');
     std::int32_t number = 0;
@@ -65,7 +69,11 @@ absl::StatusOr<Places> ParseCursor(const std::string& cursor, const std::vector<
     bus::Start& place = places[partition];
     place.partition = partition;
     place.next = std::max(place.next, bus::Offset(offset).Next());
-    if (time_us != 0) place.last = {bus::Offset(offset), Timestamp::FromMicros(time_us)};
+    if (offset == kDigestEntry) {
+      digests[partition] = static_cast<std::uint32_t>(time_us);
+    } else if (time_us != 0) {
+      place.last = {bus::Offset(offset), Timestamp::FromMicros(time_us), digests[partition]};
+    }
   }
   return places;
 }
@@ -77,8 +85,11 @@ std::string FormatCursor(const Places& places) {
     if (place.next > (place.last ? place.last->offset.Next() : bus::Offset())) {
       absl::StrAppend(&cursor, prefix, place.next.value() - 1, " 0;");
     }
-    if (place.last)
-      absl::StrAppend(&cursor, prefix, place.last->offset.value(), " ", place.last->timestamp.micros(), ";");
+    if (!place.last) continue;
+    if (place.last->digest != 0 && place.last->timestamp != Timestamp()) {
+      absl::StrAppend(&cursor, prefix, kDigestEntry, " ", place.last->digest, ";");
+    }
+    absl::StrAppend(&cursor, prefix, place.last->offset.value(), " ", place.last->timestamp.micros(), ";");
   }
   return cursor;
 }
@@ -177,7 +188,7 @@ class TopicReader final : public SourceReader {
     ReceivedBatch batch;
     for (const bus::Record& record : polled->records()) {
       const bus::TopicPartition partition = {std::string(record.topic), record.partition};
-      places_[partition] = {partition, record.offset.Next(), bus::ReadMark{record.offset, record.timestamp}};
+      places_[partition] = {partition, record.offset.Next(), bus::internal::MarkOf(record)};
       const std::string origin = bus::RecordPlace{partition, record.offset}.ToString();
       if (is_foreign_) {
         ReceivedEvent event = ForeignEventOf(record, origin);
@@ -239,7 +250,7 @@ class TopicReader final : public SourceReader {
   const absl::Status expired_;
   Places places_;
   bus::RecordBatch last_read_;
-  std::optional<RepeatFinder> finder_;
+  std::optional<bus::internal::RepeatFinder> finder_;
   absl::Duration finder_unused_at_;
 };
 

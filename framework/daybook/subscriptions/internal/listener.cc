@@ -38,9 +38,9 @@ Order OrderIfOld(const ReceivedEvent& event, const Checkpoint& checkpoint, const
 
 absl::Status PossibleRepeat() {
   return WithReason(absl::FailedPreconditionError(
-                        "the event follows later ones on its topic, and may repeat a record that the topic no longer "
-                        "has. Its outcomes may have expired (--outcome_retention). Check the aggregates: discard the "
-                        "letter if the commands took effect, and resend it otherwise"),
+                        "the event follows later ones on its topic. It fills a gap, is from another source, or repeats "
+                        "an expired record. Its outcomes may have expired (--outcome_retention). Check the aggregates: "
+                        "discard the letter if the commands took effect, and resend it otherwise"),
                     "COMMAND_ID_EXPIRED");
 }
 
@@ -192,8 +192,12 @@ absl::Status Listener::Handle(ReceivedBatch batch, Session& session) {
   for (const ReceivedEvent& event : batch.events) {
     if (!event.malformed.ok() || event.is_repeat) continue;  // a repeat would start its lane's mark too low
     if (NoteLatest(event, checkpoint) && !std::exchange(session.has_logged_gap, true)) {
-      Log(LogLevel::kWarning, "a listener's topic lacks events. Unless that is intended, copy them into the topic",
-          {{"listener", name_}, {"before", event.origin}});
+      Log(LogLevel::kWarning,
+          "a listener's topic lacks events. Unless that is intended, copy only the missing events into the topic, "
+          "with the header ce_replay",
+          {{"listener", name_},
+           {"before", event.origin},
+           {"last_missing_position", static_cast<std::int64_t>(event.previous.value())}});
     }
   }
   checkpoint.set_cursor(batch.cursor);

@@ -282,6 +282,32 @@ TEST_F(TopicListenTest, RepeatsAreSkippedAcrossPlaceholdersAndRestarts) {
   EXPECT_EQ(accounts_.Deposits("a"), "1 2");
 }
 
+TEST_F(TopicListenTest, StopsOnAShiftedCopyOfItsTopicWithTheSameTimestamps) {
+  for (int order = 0; order < 3; ++order) tabs_.Order("a", 1);
+  Publish();
+  const bus::RecordBatch published = Published(3);
+  const auto mirror = [&](std::size_t index) {
+    const bus::Record& record = published.records()[index];
+    Send({.topic = kCopiesTopic,
+          .key = record.key,
+          .value = record.value,
+          .headers = record.headers,
+          .timestamp = Timestamp::FromMillis(1000)});
+  };
+  ListenToCopies();
+  mirror(0);
+  accounts_.AwaitCount("events", "handled", 1);
+  accounts_.Stop();
+  ASSERT_EQ(bus_->admin().DeleteTopic(kCopiesTopic, kBusTimeout), absl::OkStatus());
+  ASSERT_EQ(bus_->admin().CreateTopic({.topic = kCopiesTopic}, kBusTimeout), absl::OkStatus());
+  mirror(1);
+  mirror(2);
+  accounts_.Start(topics::Listen<OnTabs>(*bus_, {kCopiesTopic}));
+  accounts_.Await("/readyz?verbose", "LOG_REPLACED");
+  EXPECT_EQ(accounts_.Send("POST", "/listeners/tabs:resume").status, 200);
+  accounts_.AwaitDeposits("a", "1 1 1");
+}
+
 TEST_F(TopicListenTest, TheLogNamesATypeThatTheListenerSkips) {
   Publish();
   ASSERT_TRUE(tabs_.engine->executor<Tab>().ExecuteAndWait("a", pb::Settle(), {}).ok());

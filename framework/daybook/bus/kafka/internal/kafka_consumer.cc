@@ -10,7 +10,9 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/internal/read_mark.h"
 #include "daybook/bus/kafka/internal/client_log.h"
+#include "daybook/bus/kafka/internal/incoming.h"
 #include "daybook/bus/kafka/internal/rd_status.h"
 
 namespace daybook::bus::internal {
@@ -36,33 +38,6 @@ absl::Status Gone(const TopicPartition& partition, Offset next) {
                     "PARTITION_GONE");
 }
 
-struct KafkaHeaders {
-  explicit KafkaHeaders(const rd_kafka_message_t* message) {
-    rd_kafka_headers_t* found = nullptr;
-    if (rd_kafka_message_headers(message, &found) == RD_KAFKA_RESP_ERR_NO_ERROR) list = found;  // the message's
-  }
-  rd_kafka_headers_t* list = nullptr;
-};
-
-void AppendHeaders(const rd_kafka_message_t* message, std::vector<Header>& out) {
-  const KafkaHeaders headers(message);
-  if (headers.list == nullptr) return;
-  const char* name = nullptr;
-  const void* value = nullptr;
-  std::size_t size = 0;
-  for (std::size_t i = 0; rd_kafka_header_get_all(headers.list, i, &name, &value, &size) == RD_KAFKA_RESP_ERR_NO_ERROR;
-       ++i) {
-    Header header{.name = name, .value = std::nullopt};
-    if (value != nullptr) header.value = std::string_view(static_cast<const char*>(value), size);
-    out.push_back(header);
-  }
-}
-
-std::optional<std::string_view> BytesOf(const void* data, std::size_t size) {
-  if (data == nullptr) return std::nullopt;
-  return std::string_view(static_cast<const char*>(data), size);
-}
-
 }  // namespace
 
 struct KafkaConsumer::Gathered {
@@ -86,14 +61,7 @@ RecordBatch KafkaConsumer::Gathered::Finish() {
   const std::span<const Header> headers = memory->headers;
   std::size_t header = 0;
   for (std::size_t i = 0; i < memory->messages.size(); ++i) {
-    const rd_kafka_message_t* message = memory->messages[i].get();
-    records.push_back({.topic = rd_kafka_topic_name(message->rkt),
-                       .partition = BusPartition(message->partition),
-                       .offset = Offset(message->offset),
-                       .timestamp = TimestampOf(*message),
-                       .key = BytesOf(message->key, message->key_len),
-                       .value = BytesOf(message->payload, message->len),
-                       .headers = headers.subspan(header, header_ends[i] - header)});
+    records.push_back(RecordOf(*memory->messages[i], headers.subspan(header, header_ends[i] - header)));
     header = header_ends[i];
   }
   return RecordBatch(std::move(records), std::move(memory));
@@ -376,10 +344,12 @@ void KafkaConsumer::Take(MessageHandle message, Gathered& batch) {
     if (!refused_.empty()) NoteRead(rd_kafka_topic_name(message->rkt), message->partition);
     state->leader = leader;
     state->next = Offset(message->offset + 1);
-    state->last = ReadMark{Offset(message->offset), TimestampOf(*message)};
+    std::vector<Header>& headers = batch.memory->headers;
+    const std::size_t first_header = headers.size();
+    AppendHeaders(*message, headers);
+    state->last = MarkOf(RecordOf(*message, std::span(headers).subspan(first_header)));
   }
   batch.bytes += message->len + message->key_len;
-  AppendHeaders(message.get(), batch.memory->headers);
   batch.header_ends.push_back(batch.memory->headers.size());
   batch.memory->messages.push_back(std::move(message));
 }

@@ -7,7 +7,8 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/base/strings.h"
+#include "daybook/bus/internal/read_mark.h"
+#include "daybook/bus/kafka/internal/incoming.h"
 #include "daybook/bus/kafka/internal/kafka_consumer.h"
 #include "daybook/bus/kafka/internal/rd_status.h"
 
@@ -20,14 +21,12 @@ constexpr absl::Duration kCheckerTimeout = absl::Seconds(1);
 constexpr absl::Duration kCheckerLifetime = absl::Minutes(1);  // after its last use
 constexpr char kCheckerFetchBytes[] = "65536";  // for each partition; brokers still return one larger batch
 
-absl::Status Recreated(const TopicPartition& partition, const ReadMark& last, std::string_view found) {
-  return WithReason(
-      absl::FailedPreconditionError(absl::StrCat(partition.ToString(), " does not have at offset ", last.offset.value(),
-                                                 " the record that was read from it (there is ", ToAbsl(found),
-                                                 " instead of one of time ", last.timestamp.millis(),
-                                                 "): the topic was recreated, or its brokers have lost records. See "
-                                                 "docs/operate/kafka.md#recreate-a-topic")),
-      "TOPIC_RECREATED");
+absl::Status Recreated(const TopicPartition& partition, const ReadMark& last) {
+  return WithReason(absl::FailedPreconditionError(absl::StrCat(
+                        partition.ToString(), " no longer has the record that was read at offset ", last.offset.value(),
+                        ": the topic was recreated, or its brokers have lost records. See "
+                        "docs/operate/kafka.md#recreate-a-topic")),
+                    "TOPIC_RECREATED");
 }
 
 // Whether a reader that asked for a place got another one, or none.
@@ -77,10 +76,9 @@ absl::StatusOr<bool> KafkaConsumer::StepCheck(absl::Duration timeout) {
     return true;
   }
   if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR && message->offset == mark.offset.value()) {
-    const std::int64_t time_ms = TimestampOf(*message).millis();
-    if (time_ms != mark.timestamp.millis()) {
-      return Recreated(partition, mark, ToStd(absl::StrCat("one of time ", time_ms)));
-    }
+    std::vector<Header> headers;
+    AppendHeaders(*message, headers);
+    if (!MatchesMark(RecordOf(*message, headers), mark)) return Recreated(partition, mark);
   } else if (IsAboutPlace(message->err)) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_gone, CheckMarkIsGone(partition, mark, *message));
     if (!is_gone) return true;
@@ -98,7 +96,7 @@ absl::StatusOr<bool> KafkaConsumer::CheckMarkIsGone(const TopicPartition& partit
   const absl::Duration deadline = MonotonicNow() + kMarkTimeout;
   DAYBOOK_ASSIGN_OR_RETURN(const OffsetRange range, Offsets(partition, deadline - MonotonicNow()));
   if (mark.offset < range.begin) return true;
-  if (mark.offset >= range.end) return Recreated(partition, mark, "none");
+  if (mark.offset >= range.end) return Recreated(partition, mark);
   const bool has_ended = answer.err != RD_KAFKA_RESP_ERR_NO_ERROR && answer.err != RD_KAFKA_RESP_ERR__PARTITION_EOF;
   if (has_ended) return absl::UnavailableError(partition.ToString() + " got more records during the check");
   if (answer.offset <= mark.offset.value()) return false;
@@ -109,7 +107,7 @@ absl::StatusOr<bool> KafkaConsumer::CheckMarkIsGone(const TopicPartition& partit
     return true;
   }
   DAYBOOK_RETURN_IF_ERROR(is_compacted.status());
-  if (!*is_compacted) return Recreated(partition, mark, "none");
+  if (!*is_compacted) return Recreated(partition, mark);
   return true;
 }
 

@@ -490,9 +490,10 @@ TEST(KafkaBrokerFaultsTest, AConnectedReaderNoticesATopicThatIsRefilledBetweenTw
 TEST(KafkaBrokerFaultsTest, AReaderWithAFullQueueNoticesARefilledTopic) {
   const auto bus = *OpenKafkaBus({.brokers = SharedBroker().plain().bootstrap});
   const std::string topic = NewTopic(*bus);
+  const Timestamp now = Clock::System().Now();  // a mirror keeps timestamps, so they cannot tell the topics apart
   const auto send = [&](std::size_t count, char letter) {
     const std::string value(2000, letter);
-    const std::vector<OutgoingRecord> records(count, {.topic = topic, .value = value});
+    const std::vector<OutgoingRecord> records(count, {.topic = topic, .value = value, .timestamp = now});
     ASSERT_EQ(SendAndWait(*bus, "test", records, kBrokerLimit), absl::OkStatus());
   };
   send(3, 'a');

@@ -7,6 +7,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/internal/read_mark.h"
 
 namespace daybook::bus::internal {
 namespace {
@@ -53,7 +54,7 @@ absl::Status MemoryConsumer::CheckStart(const Start& start, Topics& topics) cons
   }
   const auto record = log->At(start.last->offset, options_.isolation);
   // Nothing is compacted here: what was read is there, or this is another topic.
-  if (record != nullptr && record->timestamp.millis() == start.last->timestamp.millis()) return absl::OkStatus();
+  if (record != nullptr && MatchesMark(record->view(), *start.last)) return absl::OkStatus();
   return WithReason(absl::FailedPreconditionError(
                         absl::StrCat(start.partition.ToString(), " has another record at offset ",
                                      start.last->offset.value(), " than was read from it: the topic was recreated")),

@@ -140,6 +140,9 @@ absl::Status Gateway::Impl::Load(CommandSink* sink) {
         (!ConsumeVarint(value, at.count) || !ConsumeVarint(value, at.lsn) || !ConsumeVarint(value, at.deleted_key))) {
       return Damaged("input position");
     }
+    std::uint64_t digest = 0;
+    if (!value.empty() && !ConsumeVarint(value, digest)) return Damaged("input position");
+    at.digest = static_cast<std::uint32_t>(digest);
     at.offset = static_cast<std::int64_t>(offset);
     at.timestamp_ms = static_cast<std::int64_t>(timestamp);
     positions.emplace(std::string(key), at);
@@ -246,6 +249,7 @@ absl::Status Gateway::Impl::IngestBatch(std::span<const Record> records) {
     time_before = place.timestamp_ms;
     place.offset = record.offset;
     place.timestamp_ms = record.timestamp_ms;
+    place.digest = record.digest;
     DAYBOOK_RETURN_IF_ERROR(Handle(record, parser.Take(i, change)));
     positions.insert_or_assign(key, place);
     positions_changed.insert(key);
@@ -263,6 +267,7 @@ void Gateway::Impl::AppendState(store::WriteBatch& batch) {
     AppendVarint(value, at.count);
     AppendVarint(value, at.lsn);
     AppendVarint(value, at.deleted_key);
+    AppendVarint(value, at.digest);
     batch.Put(state_table, StateKey(kPositionEntry, key), value);
   }
   positions_changed.clear();
@@ -497,7 +502,7 @@ std::vector<InputPosition> Gateway::Positions() const {
   for (const auto& [key, place] : impl_->positions) {
     const std::size_t topic = key.size() - 4;
     list.push_back({key.substr(0, topic), static_cast<std::int32_t>(ReadBigEndian32(key.data() + topic)), place.offset,
-                    place.timestamp_ms});
+                    place.timestamp_ms, place.digest});
   }
   std::sort(list.begin(), list.end(), [](const InputPosition& a, const InputPosition& b) {
     return std::tie(a.topic, a.partition) < std::tie(b.topic, b.partition);

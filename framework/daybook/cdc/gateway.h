@@ -166,6 +166,7 @@ struct InputPosition {
   std::int32_t partition = 0;
   std::int64_t offset = 0;        // the last one applied: go on after it
   std::int64_t timestamp_ms = 0;  // that record's; 0 = not known
+  std::uint32_t digest = 0;       // likewise
 };
 
 // A command or a dead letter, read back from where the sink puts them.

@@ -138,7 +138,8 @@ absl::Status Gateway::Observe(std::span<const Published> published, std::span<co
   }
   for (const InputPosition& place : places) {
     const std::string key = PositionKey(place);
-    g.positions.insert_or_assign(key, Impl::Place{.offset = place.offset, .timestamp_ms = place.timestamp_ms});
+    g.positions.insert_or_assign(
+        key, Impl::Place{.offset = place.offset, .timestamp_ms = place.timestamp_ms, .digest = place.digest});
     g.positions_noted.insert(key);
   }
   if (absl::Status s = g.EmitDue(g.now); !s.ok()) return g.Fail(s);
@@ -153,6 +154,7 @@ std::optional<InputPosition> Gateway::PositionIn(std::string_view topic, std::in
   if (found == impl_->positions.end()) return std::nullopt;
   place.offset = found->second.offset;
   place.timestamp_ms = found->second.timestamp_ms;
+  place.digest = found->second.digest;
   return place;
 }
 

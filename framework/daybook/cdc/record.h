@@ -26,6 +26,7 @@ struct Record {
   std::optional<std::string_view> key;
   std::optional<std::string_view> value;  // nullopt = a tombstone
   std::vector<RecordHeader> headers;
+  std::uint32_t digest = 0;  // as in bus::ReadMark; it is stored with the position
 };
 
 }  // namespace daybook::cdc

@@ -92,7 +92,7 @@ SHARED_INTERNAL = {
     "daybook/bus/internal/interruptible.h": {"cluster"},
     "daybook/bus/internal/merged_log.h": {"topics"},
     "daybook/bus/internal/publisher_role.h": {"erasure", "topics"},
-    "daybook/bus/internal/read_mark.h": {"topics"},
+    "daybook/bus/internal/read_mark.h": {"topics", "capture"},
     "daybook/bus/internal/repeat_finder.h": {"topics"},
     "daybook/bus/internal/retention.h": {"cluster", "topics"},
     "daybook/bus/internal/topic_setup.h": {"cluster", "topics", "capture"},

@@ -404,6 +404,26 @@ TEST_F(LiveGatewayTest, ADeletedPieceOfATopicStopsItByNameAndTheAdviceHelps) {
   ExpectAll(fixture, "uk");
 }
 
+TEST_F(LiveGatewayTest, AShiftedCopyWithTheSameTimestampsStopsIt) {
+  const std::string topic = "bos-uk.public.core_bank";
+  const auto send = [&](std::string_view key) {
+    Send(*bus_,
+         {.topic = topic, .partition = bus::BusPartition(0), .key = key, .timestamp = Timestamp::FromMillis(1000)});
+  };
+  MakeTopics(*bus_, GetFixture("sample"), "bos-uk");
+  send(R"({"id":0})");
+  Instance gateway(*bus_, Options());
+  ASSERT_EQ(gateway.Start(), absl::OkStatus());
+  ASSERT_TRUE(Eventually([&] { return gateway.IsActive() && gateway.IsQuiet(); }));
+  gateway.Stop();
+  ASSERT_EQ(bus_->admin().DeleteTopic(topic, absl::Seconds(5)), absl::OkStatus());
+  MakeTopics(*bus_, GetFixture("sample"), "bos-uk");
+  send(R"({"id":1})");
+  ASSERT_EQ(gateway.Start(), absl::OkStatus());
+  ASSERT_TRUE(Eventually([&] { return gateway.IsStopped(); }));
+  EXPECT_EQ(ReasonOf(ErrorOf(gateway)), "TOPIC_RECREATED");
+}
+
 TEST_F(LiveGatewayTest, ATopicThatWasMadeAnewStopsItByName) {
   const Fixture& fixture = GetFixture("sample");
   Load("sample", "bos-uk");

@@ -13,6 +13,8 @@
 namespace daybook::bus::internal {
 namespace {
 
+constexpr char kDigestSourcePrefix[] = "daybook.digest:";
+
 // Returns one mark or two.
 absl::StatusOr<std::vector<ReadMark>> DecodeReadMarks(std::string_view text) {
   const std::vector<std::string> parts = absl::StrSplit(ToAbsl(text), ' ');
@@ -44,6 +46,14 @@ absl::StatusOr<ReadMark> DecodeMark(std::string_view text) {
   return marks.front();
 }
 
+absl::Status LoadDigest(store::EventStore& log, const TopicPartition& partition, ReadMark& mark) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto text, log.FindInputPosition(kDigestSourcePrefix + InputSourceOf(partition)));
+  if (!text || !text->starts_with(EncodeMark(mark) + " ")) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ReadMark> pairs, DecodeReadMarks(*text));
+  mark.digest = static_cast<std::uint32_t>(pairs.back().offset.value());
+  return absl::OkStatus();
+}
+
 absl::StatusOr<ReadMark> DecodeCommonStart(std::string_view text) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ReadMark> marks, DecodeReadMarks(text));
   return marks.back();
@@ -56,9 +66,9 @@ AnsweredOffsets::AnsweredOffsets(TopicPartition partition, std::optional<ReadMar
       suffix_(common_start ? " " + EncodeMark(*common_start) : ""),
       mark_(stored) {}
 
-void AnsweredOffsets::Took(Offset offset, Timestamp timestamp) {
+void AnsweredOffsets::Took(const ReadMark& mark) {
   absl::MutexLock lock(&mu_);
-  taken_.push_back({{offset, timestamp}, false});
+  taken_.push_back({mark, false});
 }
 
 void AnsweredOffsets::Answered(Offset offset) {
@@ -91,10 +101,20 @@ bool AnsweredOffsets::NeedsStoring() const {
   return moved_;
 }
 
-store::InputPosition AnsweredOffsets::position() {
+ReadMark AnsweredOffsets::MarkToStore() {
   absl::MutexLock lock(&mu_);
   moved_ = false;
-  return {source_, EncodeMark(mark_.value_or(kBeforeFirstRecord)) + suffix_};
+  return mark_.value_or(kBeforeFirstRecord);
+}
+
+store::InputPosition AnsweredOffsets::position() { return {source_, EncodeMark(MarkToStore()) + suffix_}; }
+
+// The digest's row has two pairs of numbers, so that an import treats it like the position.
+void AnsweredOffsets::AppendRows(std::vector<store::InputPosition>& rows) {
+  const ReadMark mark = MarkToStore();
+  const std::string text = EncodeMark(mark);
+  rows.push_back({source_, text + suffix_});
+  if (mark.digest != 0) rows.push_back({kDigestSourcePrefix + source_, absl::StrCat(text, " ", mark.digest, " 0")});
 }
 
 }  // namespace daybook::bus::internal

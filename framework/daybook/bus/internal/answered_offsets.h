@@ -6,12 +6,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/bus/consumer.h"
 #include "daybook/runtime/internal/leader_input.h"
+#include "daybook/store/event_store.h"
 
 namespace daybook::bus::internal {
 
@@ -23,6 +25,10 @@ bool EndsPartitionRun(const RecordBatch& batch, std::size_t index);
 std::string InputSourceOf(const TopicPartition& partition);
 std::string EncodeMark(const ReadMark& mark);
 absl::StatusOr<ReadMark> DecodeMark(std::string_view text);  // kDataLoss
+
+// Adds the digest to a position that was read from `log`. It has a row of its own, which earlier releases neither read
+// nor update. That row therefore counts only if it names the same record. Errors as EventStore::FindInputPosition.
+absl::Status LoadDigest(store::EventStore& log, const TopicPartition& partition, ReadMark& mark);
 
 // An import by release 0.2.0 left a single log's position in partition 0 only. The other partitions start there while
 // they have no position. Partition 0 therefore keeps this common start as a second mark when it moves on.
@@ -40,7 +46,7 @@ class AnsweredOffsets final : public runtime::internal::LeaderInput {
                   std::optional<ReadMark> common_start = std::nullopt);
 
   // Read, in rising order.
-  void Took(Offset offset, Timestamp timestamp);
+  void Took(const ReadMark& mark);
   // Answered: an outcome that is stored, or a durable dead letter.
   void Answered(Offset offset);
   // Declares that the records up to `mark` that were not taken belong to other logs.
@@ -50,12 +56,15 @@ class AnsweredOffsets final : public runtime::internal::LeaderInput {
 
   void Decided(std::uint64_t number) override { Answered(Offset(static_cast<std::int64_t>(number))); }
   store::InputPosition position() override;
+  void AppendRows(std::vector<store::InputPosition>& rows) override;
 
  private:
   struct Taken {
     ReadMark mark;
     bool answered = false;
   };
+
+  ReadMark MarkToStore();
 
   const std::string source_;
   const std::string suffix_;  // of the stored text

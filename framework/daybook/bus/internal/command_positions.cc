@@ -8,6 +8,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/read_mark.h"
 #include "daybook/store/movable_log.h"
 
 std::string daybook::bus::AwaitedPartition::Explain() const {
@@ -77,9 +78,12 @@ absl::Status CommandPositions::Load(const TopicPartition& source) {
   if (logs_.size() > 1) DAYBOOK_RETURN_IF_ERROR(LoadCommonStart(source));
   for (std::size_t log = 0; log < logs_.size(); ++log) {
     if (terms_[log] == 0 && store::IsRemote(logs_[log]->store())) continue;
-    const absl::StatusOr<std::optional<ReadMark>> stored = ReadStored(source, log);
+    absl::StatusOr<std::optional<ReadMark>> stored = ReadStored(source, log);
     if (!stored.ok() && terms_[log] != 0) return stored.status();
-    if (stored.ok() && stored->has_value()) TracksOf(source)[log] = NewTrack(source, log, *stored);
+    if (!stored.ok() || !stored->has_value()) continue;
+    const absl::Status loaded = LoadDigest(logs_[log]->store(), source, **stored);
+    if (terms_[log] != 0) DAYBOOK_RETURN_IF_ERROR(loaded);
+    TracksOf(source)[log] = NewTrack(source, log, *stored);
   }
   return absl::OkStatus();
 }
@@ -129,7 +133,7 @@ absl::Status CommandPositions::Verify(const RecordBatch& batch, const std::vecto
       return record.offset >= start->last->offset && SourceOfRecord(record) == start->partition;
     });
     if (found != records.end()) {
-      if (found->offset == start->last->offset && found->timestamp.millis() != start->last->timestamp.millis()) {
+      if (found->offset == start->last->offset && !MatchesMark(*found, *start->last)) {
         return PositionNotOnTopic(*start);
       }
       start = unverified_.erase(start);
@@ -148,7 +152,7 @@ std::shared_ptr<AnsweredOffsets> CommandPositions::Take(const Record& record, Pa
   Track& track = TracksOf(SourceOfRecord(record))[log.value()];
   if (track.input != nullptr) {
     if (record.offset < OffsetAfter(track.stored)) return nullptr;
-    track.input->Took(record.offset, record.timestamp);
+    track.input->Took(MarkOf(record));
     return track.input;
   }
   if (track.pending.size() < kPendingRangesMax) {
@@ -172,8 +176,9 @@ void CommandPositions::Pass(const RecordBatch& batch) {
   for (std::size_t i = 0; i < records.size(); ++i) {
     const Record& record = records[i];
     if (!EndsPartitionRun(batch, i)) continue;
+    const ReadMark mark = MarkOf(record);
     for (const Track& track : TracksOf(SourceOfRecord(record))) {
-      if (track.input != nullptr) track.input->SkipTo({record.offset, record.timestamp});
+      if (track.input != nullptr) track.input->SkipTo(mark);
     }
   }
 }

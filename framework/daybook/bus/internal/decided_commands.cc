@@ -20,8 +20,9 @@ absl::StatusOr<Start> DecidedCommands::FindStart(Bus& bus) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> text,
                            writer_.log.FindInputPosition(InputSourceOf(partition_)));
   if (!text) return first;
-  DAYBOOK_ASSIGN_OR_RETURN(const ReadMark mark, DecodeMark(*text));
+  DAYBOOK_ASSIGN_OR_RETURN(ReadMark mark, DecodeMark(*text));
   if (mark.offset < Offset(0)) return first;
+  DAYBOOK_RETURN_IF_ERROR(LoadDigest(writer_.log, partition_, mark));
   const Start stored = {.partition = partition_, .next = mark.offset.Next(), .last = mark};
   const absl::Status usable = PartitionReader::Open(bus, stored, options_.command_isolation).status();
   if (usable.ok()) return stored;

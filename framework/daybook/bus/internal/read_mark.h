@@ -5,7 +5,7 @@
 
 namespace daybook::bus::internal {
 
-// Returns a mark with a digest. Listeners store it, so its derivation can never change.
+// Returns a mark with a digest. Readers store it, so its derivation can never change.
 ReadMark MarkOf(const Record& record);
 
 // Returns whether the record, which is at the mark's offset, is the one that was read.

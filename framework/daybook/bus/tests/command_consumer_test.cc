@@ -436,6 +436,26 @@ TEST_F(CommandConsumerTest, ATopicMadeAnewStopsItAndNothingIsSkipped) {
   EXPECT_EQ(Balance("1"), 1);
 }
 
+TEST_F(CommandConsumerTest, AShiftedCopyWithTheSameTimestampsStopsIt) {
+  Write("1", runtime::Open(), 1);
+  Up();
+  EXPECT_TRUE(WaitUntilAllIsStored());
+  Down();
+  Write("1", runtime::Deposit(1), 2);
+  const RecordBatch old = *ReadTail(*bus_, {kCommands, BusPartition(0)}, 2, kLimit);
+  producer_.reset();
+  ASSERT_TRUE(bus_->admin().DeleteTopic(kCommands, kLimit).ok());
+  CreateTopic(kCommands);
+  const Record& unread = old.records().back();
+  WriteRecord({.topic = kCommands,
+               .key = unread.key,
+               .value = unread.value,
+               .headers = unread.headers,
+               .timestamp = old.records().front().timestamp});
+  Up();
+  EXPECT_TRUE(Eventually([&] { return ReasonOf(consumer_->Readiness()) == "TOPIC_RECREATED"; }));
+}
+
 TEST_F(CommandConsumerTest, ItCanBeStoppedWhilePositionsAreBeingForgotten) {
   ReadTwoAndMakeTheTopicAnew();
   gate_.Close();

@@ -12,6 +12,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/read_mark.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 
 namespace daybook::capture::internal {
@@ -179,7 +180,7 @@ std::vector<bus::Start> LiveInputs::Starts() {
     if (route.lane == nullptr && lanes < lanes_.size()) continue;  // one has not read anything of it
     bus::Start start{{where.first, bus::BusPartition(where.second)}, bus::Offset(place.offset + 1), std::nullopt};
     if (place.timestamp_ms != 0) {
-      start.last = {bus::Offset(place.offset), Timestamp::FromMillis(place.timestamp_ms)};
+      start.last = {bus::Offset(place.offset), Timestamp::FromMillis(place.timestamp_ms), place.digest};
     }
     starts.push_back(std::move(start));
   }
@@ -256,7 +257,8 @@ absl::Status LiveInputs::SortReadBack(const bus::Record& record, const Route& ro
     const auto known = lane->engine().PositionIn(record.topic, record.partition.value());
     if (known && record.offset.value() <= known->offset) continue;
     lane->places[{std::string(record.topic), record.partition.value()}] = {
-        std::string(record.topic), record.partition.value(), record.offset.value(), record.timestamp.millis()};
+        std::string(record.topic), record.partition.value(), record.offset.value(), record.timestamp.millis(),
+        bus::internal::MarkOf(record).digest};
     if (read && (route.lane != nullptr || read->instance == lane->source.instance)) lane->read_back.push_back(*read);
   }
   return absl::OkStatus();
@@ -273,6 +275,7 @@ absl::Status LiveInputs::Sort(const bus::Record& record) {
   change.partition = record.partition.value();
   change.offset = record.offset.value();
   change.timestamp_ms = record.timestamp.millis();
+  change.digest = bus::internal::MarkOf(record).digest;
   change.key = record.key;
   change.value = record.value;
   change.headers.reserve(record.headers.size());

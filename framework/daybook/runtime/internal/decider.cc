@@ -13,6 +13,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/runtime/internal/leader_input.h"
 #include "daybook/runtime/internal/load_state.h"
 #include "daybook/runtime/internal/outcome_codec.h"
 
@@ -459,10 +460,16 @@ void Decider::NoteInput(const Request& request) {
 
 void Decider::EndChunk(Work& work) {
   if (!listeners_.empty()) OpenChunk(*this, work).Run(listeners_);
+  std::vector<store::InputPosition>& rows = work.batch.inputs;
+  const std::size_t first_row = rows.size();
   for (const std::shared_ptr<InputProgress>& input : inputs_) {
-    work.batch.inputs.push_back(input->position());
-    work.bytes += work.batch.inputs.back().source.size() + work.batch.inputs.back().value.size();
+    if (auto* const of_leader = dynamic_cast<LeaderInput*>(input.get())) {
+      of_leader->AppendRows(rows);
+    } else {
+      rows.push_back(input->position());
+    }
   }
+  for (std::size_t i = first_row; i < rows.size(); ++i) work.bytes += rows[i].source.size() + rows[i].value.size();
   inputs_.clear();
   for (CachedState* state : snapshots_due_) {
     state->snapshot_due = false;

@@ -2,6 +2,7 @@
 #define DAYBOOK_RUNTIME_INTERNAL_LEADER_INPUT_H_
 
 #include <cstdint>
+#include <vector>
 
 #include "daybook/core/strong.h"
 #include "daybook/runtime/command.h"
@@ -23,6 +24,9 @@ class LeaderInput : public InputProgress {
   static const LeaderInput* Of(const CommandOptions& options) {
     return options.input ? Of(options.input->progress.get()) : nullptr;
   }
+
+  // Appends position(), and any rows that must be stored in the same batch.
+  virtual void AppendRows(std::vector<store::InputPosition>& rows) { rows.push_back(position()); }
 
   PartitionId partition() const { return partition_; }
   std::uint64_t term() const { return term_; }

@@ -93,9 +93,9 @@ struct PartitionProgress {
 //   1. Records of a partition are given in the order of their offsets, each once since Assign or Seek.
 //   2. An offset is never reset silently: what cannot be gone on from is an error that names partition and offsets.
 //      In two cases it checks that the record that it read last is still there, before it gives the next one: after a
-//      lost connection, a rejected fetch, a full queue or ten seconds without Poll, because the topic may have been
-//      recreated, and when a partition has another leader, which may lack records. It may read from the former leader,
-//      now a replica, for up to metadata_interval.
+//      lost connection, a rejected fetch or a pause between fetches, because the topic may have been recreated, and
+//      when a partition has another leader, which may lack records. It may read from the former leader, now a replica,
+//      for up to metadata_interval.
 //   3. What is read ahead is bounded by queue_bytes_max; a reader that does not poll stops the fetching.
 //   4. A broker that cannot be reached is no error of Poll: batches stay empty, health() says why, and it goes on by
 //      itself once the broker is back.

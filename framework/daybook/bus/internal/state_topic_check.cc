@@ -52,7 +52,8 @@ absl::Status CheckAggregate(const StreamId& stream, Position published, store::E
   return WithReason(absl::DataLossError(absl::StrCat(
                         check.partition.ToString(), " lacks the latest state of ", stream.text(),
                         ": the topic was recreated while states were being published, or it is an incomplete copy. "
-                        "Stop all instances, recreate the topic, and start them: they fill it again")),
+                        "Stop all instances, delete the topic, and start them: they fill it again. See "
+                        "docs/operate/kafka.md#copy-a-topic")),
                     "EVENTS_MISSING");
 }
 

@@ -52,6 +52,15 @@ rd_kafka_resp_err_t OnRdConnection(rd_kafka_t*, std::int32_t broker, const char*
   return RD_KAFKA_RESP_ERR_NO_ERROR;
 }
 
+// librdkafka calls it before it queues the response's records.
+rd_kafka_resp_err_t OnRdResponse(rd_kafka_t*, int, const char*, std::int32_t broker, std::int16_t api, std::int16_t,
+                                 std::int32_t, std::size_t, std::int64_t, rd_kafka_resp_err_t,
+                                 void* connections) noexcept {
+  constexpr std::int16_t kFetchApi = 1;
+  if (api == kFetchApi) static_cast<Connections*>(connections)->OnFetchResponse(broker);
+  return RD_KAFKA_RESP_ERR_NO_ERROR;
+}
+
 absl::Status BrokersAway(const std::string& why) { return WithReason(absl::UnavailableError(why), "BROKERS_AWAY"); }
 
 }  // namespace
@@ -81,11 +90,15 @@ Client::~Client() {
 rd_kafka_resp_err_t Client::OnRdNew(rd_kafka_t* client, const rd_kafka_conf_t*, void* self, char*,
                                     std::size_t) noexcept {
   const Client& made = *static_cast<Client*>(self);
-  const rd_kafka_resp_err_t error =
-      rd_kafka_interceptor_add_on_broker_state_change(client, "daybook", OnRdConnection, made.connections_.get());
+  Connections& connections = *made.connections_;
+  rd_kafka_resp_err_t error =
+      rd_kafka_interceptor_add_on_broker_state_change(client, "daybook", OnRdConnection, &connections);
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return error;
-  if (made.role_ == Role::kConsumer) return ReportFetchLines(client, *made.connections_);
-  return rd_kafka_interceptor_add_on_thread_start(client, "daybook", OnRdThreadStart, nullptr);
+  if (made.role_ != Role::kConsumer) {
+    return rd_kafka_interceptor_add_on_thread_start(client, "daybook", OnRdThreadStart, nullptr);
+  }
+  error = rd_kafka_interceptor_add_on_response_received(client, "daybook", OnRdResponse, &connections);
+  return error != RD_KAFKA_RESP_ERR_NO_ERROR ? error : ReportFetchLines(client, connections);
 }
 
 absl::StatusOr<ConfHandle> Client::MakeConf(const Settings& settings) {

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "daybook/base/clock.h"
+
 namespace daybook::bus::internal {
 
 void Connections::OnState(std::int32_t broker, std::string_view state) {
@@ -18,6 +20,21 @@ void Connections::OnState(std::int32_t broker, std::string_view state) {
 void Connections::OnRejectedFetch(TopicPartition partition) {
   absl::MutexLock lock(&mu_);
   interruptions_.rejected.insert(std::move(partition));
+  has_interruptions_ = true;
+}
+
+void Connections::SetFetchWait(absl::Duration wait) {
+  absl::MutexLock lock(&mu_);
+  fetch_wait_ = wait;
+}
+
+void Connections::OnFetchResponse(std::int32_t broker) {
+  constexpr absl::Duration kStall = absl::Milliseconds(250);  // ordinary delays stay below it
+  const absl::Duration now = MonotonicNow();
+  absl::MutexLock lock(&mu_);
+  absl::Duration& last = fetched_at_.try_emplace(broker, now).first->second;
+  if (now - std::exchange(last, now) <= fetch_wait_ + kStall) return;
+  interruptions_.stalled.insert(broker);
   has_interruptions_ = true;
 }
 
@@ -44,6 +61,8 @@ void Connections::ForgetPauses() {
   absl::MutexLock lock(&mu_);
   was_queue_full_ = false;
   interruptions_.resumed.clear();
+  interruptions_.stalled.clear();
+  fetched_at_.clear();
 }
 
 }  // namespace daybook::bus::internal

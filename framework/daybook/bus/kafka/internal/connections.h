@@ -3,12 +3,14 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string_view>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
 #include "daybook/bus/record.h"
 
 namespace daybook::bus::internal {
@@ -22,16 +24,20 @@ class Connections {
   // `state`: librdkafka's name for it. Brokers that have no id yet serve no records.
   void OnState(std::int32_t broker, std::string_view state);
 
-  // The partitions whose topic may have been recreated between two fetches.
+  // Where a topic may have been recreated between two fetches.
   struct Interruptions {
     std::set<TopicPartition> rejected;  // a broker has rejected a fetch
     std::set<TopicPartition> resumed;   // fetching has continued after the queue was full
+    std::set<std::int32_t> stalled;     // brokers whose fetches were far apart, as when this process was frozen
   };
 
   void OnRejectedFetch(TopicPartition partition);
+  void OnFetchResponse(std::int32_t broker);
   void OnQueueFull();
   void OnFetchingBegins(TopicPartition partition);
-  // Returns those since the last call.
+  // Sets how long a broker may hold a fetch.
+  void SetFetchWait(absl::Duration wait);
+  // Returns the interruptions since the last call.
   std::optional<Interruptions> TakeInterruptions();
   // Call it before an assignment whose offsets have just been checked.
   void ForgetPauses();
@@ -50,6 +56,8 @@ class Connections {
   Interruptions interruptions_ ABSL_GUARDED_BY(mu_);
   // A full queue also delays the first fetch of other partitions, and librdkafka does not report that.
   bool was_queue_full_ ABSL_GUARDED_BY(mu_) = false;
+  absl::Duration fetch_wait_ ABSL_GUARDED_BY(mu_);
+  std::map<std::int32_t, absl::Duration> fetched_at_ ABSL_GUARDED_BY(mu_);  // monotonic, by broker
   std::set<std::int32_t> up_ ABSL_GUARDED_BY(mu_);
 };
 

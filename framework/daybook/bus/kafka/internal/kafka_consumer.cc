@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
@@ -92,6 +93,9 @@ absl::StatusOr<std::unique_ptr<KafkaConsumer>> KafkaConsumer::Make(const BusOpti
            {"fetch.min.bytes", absl::StrCat(options.fetch_bytes_min)},
            {"queued.max.messages.kbytes", absl::StrCat(options.queue_bytes_max / 1024)}}));
   EnableFetchLines(conf.get());
+  if (std::int64_t wait_ms = 0; absl::SimpleAtoi(ValueIn(conf.get(), "fetch.wait.max.ms"), &wait_ms)) {
+    client->connections().SetFetchWait(absl::Milliseconds(wait_ms));  // the user may have changed it
+  }
   DAYBOOK_RETURN_IF_ERROR(client->Start(std::move(conf)));
   rd_kafka_poll_set_consumer(client->get());
   return std::unique_ptr<KafkaConsumer>(new KafkaConsumer(std::move(client), options, admin));
@@ -286,8 +290,7 @@ absl::StatusOr<RecordBatch> KafkaConsumer::PollNow(const PollOptions& options) {
     if (is_interrupted_.exchange(false)) deadline = MonotonicNow();
     const int wait_ms = batch.memory->messages.empty() ? ToMilliseconds(deadline - MonotonicNow()) : 0;
     MessageHandle message(rd_kafka_consumer_poll(client_->get(), wait_ms));
-    const bool was_frozen = MonotonicNow() - deadline > kUnseen;
-    if (client_->TakeConnectionLost() || was_frozen) {  // what comes now may be of another topic
+    if (client_->TakeConnectionLost()) {  // what comes now may be of another topic
       check_ = Check::kDue;
       break;
     }

@@ -123,6 +123,12 @@ void KafkaConsumer::NoteInterruptions() {
   for (const TopicPartition& partition : interruptions->resumed) {
     if (State* state = Find(partition.topic, partition.partition.value())) state->was_paused = true;
   }
+  if (interruptions->stalled.empty()) return;
+  for (auto& [topic, of_topic] : states_) {
+    for (std::optional<State>& state : of_topic) {
+      if (state && (!state->leader || interruptions->stalled.contains(*state->leader))) state->was_paused = true;
+    }
+  }
 }
 
 // A reader that catches up is paused about once per second, so it cannot afford to discard its read-ahead each time.

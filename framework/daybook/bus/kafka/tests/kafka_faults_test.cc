@@ -142,6 +142,26 @@ TEST_F(KafkaFaultsTest, AStoppedOwnerIsReplacedAndItsLateCommitIsRefused) {
   EXPECT_EQ(ValuesOf(*bus, topic, 3), (std::vector<std::string>{"1", "2", "3"}));
 }
 
+TEST_F(KafkaFaultsTest, AReaderThatIsFrozenBrieflyNoticesARefilledTopic) {
+  const auto bus = Open();
+  const std::string topic = NewTopic(*bus);
+  const auto send = [&](std::size_t count, std::string_view value) {
+    const std::vector<OutgoingRecord> records(count, {.topic = topic, .value = value});
+    ASSERT_EQ(SendAndWait(*bus, "test", records, kBrokerLimit), absl::OkStatus());
+  };
+  send(1, "old");
+  const auto worker = StartWorker(NewTopic(*bus), topic);
+  ASSERT_EQ(Ask(*worker, "read"), "old");
+  worker->Signal(SIGSTOP);
+  worker->WriteLine("read");
+  ASSERT_EQ(worker->ReadLine(absl::Milliseconds(500)), "");  // its last fetch ends meanwhile, so none is rejected
+  ASSERT_TRUE(bus->admin().DeleteTopic(topic, kBrokerLimit).ok());
+  ASSERT_TRUE(bus->admin().CreateTopic({.topic = topic}, kBrokerLimit).ok());
+  send(3, "new");
+  worker->Signal(SIGCONT);
+  EXPECT_EQ(worker->ReadLine(), "TOPIC_RECREATED");
+}
+
 TEST_F(KafkaFaultsTest, AKilledOwnerIsReplacedWhenItsSessionIsOver) {
   const auto bus = Open();
   const std::string ownership = NewTopic(*bus);

@@ -4,6 +4,7 @@
 //   worker BOOTSTRAP GROUP OWNERSHIP_TOPIC TRANSACTIONAL_ID TOPIC
 //   poll | init | begin | send VALUE | commit   ->   ok, none, acquired GENERATION, revoked, lost, or the error's
 //   reason
+//   read   ->   the topic's next value, or the error's reason
 #include <iostream>
 #include <string>
 
@@ -51,14 +52,28 @@ class Worker {
     if (line == "begin") return TextOf(producer_->Begin());
     if (line.starts_with("send ")) return TextOf(producer_->Send({.topic = topic_, .value = line.substr(5)}));
     if (line == "commit") return TextOf(producer_->Commit(absl::Seconds(30)));
+    if (line == "read") return Read();
     return "no such command";
   }
 
  private:
+  std::string Read() {
+    if (consumer_ == nullptr) {
+      consumer_ = *bus_->NewConsumer({.name = "test", .metadata_interval = absl::Hours(1)});
+      if (const absl::Status assigned = consumer_->AssignTopics({topic_}, {}); !assigned.ok()) return TextOf(assigned);
+    }
+    while (true) {
+      const absl::StatusOr<RecordBatch> batch = consumer_->Poll({.records_max = 1});
+      if (!batch.ok()) return TextOf(batch.status());
+      if (!batch->empty()) return std::string(batch->records().front().value.value_or(""));
+    }
+  }
+
   const std::unique_ptr<Bus> bus_;
   const std::unique_ptr<Membership> membership_;
   const std::unique_ptr<TransactionalProducer> producer_;
   const std::string topic_;
+  std::unique_ptr<Consumer> consumer_;
 };
 
 }  // namespace

@@ -267,7 +267,7 @@ void Gateway::Impl::AppendState(store::WriteBatch& batch) {
     AppendVarint(value, at.count);
     AppendVarint(value, at.lsn);
     AppendVarint(value, at.deleted_key);
-    AppendVarint(value, at.digest);
+    if (at.digest != 0) AppendVarint(value, at.digest);
     batch.Put(state_table, StateKey(kPositionEntry, key), value);
   }
   positions_changed.clear();

@@ -255,6 +255,7 @@ TEST_F(OutboxTest, AStoredTimerWaitsUntilTheOutboxHasReadItsCancellation) {
   ASSERT_TRUE(HasPending(2, 2));
   clock_.Advance(absl::Minutes(1));
   ASSERT_TRUE(Eventually([&] { return engine_->processes().KeysWithDeadlines("reminders").size() == 2; }));
+  ASSERT_TRUE(HasPending(2, 2));  // until the outbox learns of the handovers, it has the work too, and would replay it
   StopGracefully();
   engine_.reset();
   engine_ = Billing().OpenAggregates(options_).value();

@@ -1,6 +1,6 @@
 # The programs of the examples, for `cmake --install` and for Debian packages, which cpack makes. They are a
 # component of their own, so that the framework can be installed without them.
-set(daybook_services beneficiary beneficiary-command beneficiary-gateway beneficiary-query beneficiary-switch)
+set(daybook_services beneficiary beneficiary-switch)
 daybook_install_programs(${daybook_services} COMPONENT services)
 # Each of these is a component and a package of its own.
 set(daybook_integrations daybook-archive)
@@ -28,6 +28,11 @@ set(about_beneficiary-switch "Serves client/beneficiaries from BOS or from Daybo
 set(about_daybook-archive "Stores, searches and replays the CloudEvents of Kafka topics")
 set(about_daybook-mongo "Publishes the changes of a MongoDB collection as CloudEvents")
 set(about_daybook-tables "Captures PostgreSQL tables, and merges them into another database")
+# These units run `beneficiary` in a role. The flags are in the unit, so that no settings file can lose them.
+set(beneficiary_roles beneficiary-command beneficiary-gateway beneficiary-query)
+set(command_beneficiary-command "beneficiary --consume_commands --publish_events --http_address= --grpc_address=")
+set(command_beneficiary-gateway "beneficiary --gateway_only")
+set(command_beneficiary-query "beneficiary --queries_only")
 install(DIRECTORY ${packaging}/connector ${packaging}/monitoring DESTINATION share/beneficiary
         COMPONENT units EXCLUDE_FROM_ALL
         PATTERN *.sh PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
@@ -67,12 +72,19 @@ function(daybook_install_backup_unit package component program)
   set(conffiles "${conffiles}/etc/${package}/${program}-backup.conf\n" PARENT_SCOPE)
 endfunction()
 
-# daybook_service_package(PACKAGE COMPONENT SUMMARY PROGRAM…): the programs' units and settings, and their user.
+# daybook_service_package(PACKAGE COMPONENT SUMMARY PROGRAM… [ROLES UNIT…]): the units and settings of the programs and
+# their roles, and their user.
 function(daybook_service_package package component summary)
+  cmake_parse_arguments(PARSE_ARGV 3 arg "" "" ROLES)
+  set(units ${arg_UNPARSED_ARGUMENTS} ${arg_ROLES})
   set(control ${generated}/${package})
   set(conffiles "")
-  foreach(program IN LISTS ARGN)
+  foreach(program IN LISTS units)
     set(about ${about_${program}})
+    set(command ${program})
+    if(program IN_LIST arg_ROLES)
+      set(command ${command_${program}})
+    endif()
     configure_file(${packaging}/service.in ${generated}/${program}.service @ONLY)
     install(FILES ${generated}/${program}.service DESTINATION lib/systemd/system
             COMPONENT ${component} EXCLUDE_FROM_ALL)
@@ -81,11 +93,11 @@ function(daybook_service_package package component summary)
     daybook_install_backup_unit(${package} ${component} ${program})
   endforeach()
   file(CONFIGURE OUTPUT ${control}/conffiles CONTENT "${conffiles}")
-  list(JOIN ARGN " " programs)
+  list(JOIN units " " programs)
   foreach(script postinst prerm postrm)
     configure_file(${packaging}/debian/${script} ${control}/${script} @ONLY)
   endforeach()
-  daybook_install_documents(${package} ${component} ${ARGN})
+  daybook_install_documents(${package} ${component} ${arg_UNPARSED_ARGUMENTS})
   string(TOUPPER ${package} group)
   set(CPACK_DEBIAN_${group}_PACKAGE_NAME ${package} PARENT_SCOPE)
   set(CPACK_DEBIAN_${group}_PACKAGE_SECTION net PARENT_SCOPE)
@@ -97,7 +109,8 @@ function(daybook_service_package package component summary)
   set(CPACK_COMPONENT_${group}_DESCRIPTION
       "${summary}\n Each program has a systemd unit, which does not start by itself." PARENT_SCOPE)
 endfunction()
-daybook_service_package(beneficiary units "Services for the beneficiaries of clients" ${daybook_services})
+daybook_service_package(beneficiary units "Services for the beneficiaries of clients" ${daybook_services}
+                        ROLES ${beneficiary_roles})
 daybook_install_documents(daybook tool-copyright daybook_tool)
 
 set(CPACK_GENERATOR DEB)

@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(Daybook VERSION 0.5.0 LANGUAGES CXX
+project(Daybook VERSION 0.6.0 LANGUAGES CXX
         DESCRIPTION "Event-sourced aggregates for C++20")
 
 option(DAYBOOK_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})

@@ -93,7 +93,7 @@ endforeach()
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/DaybookConfig.cmake.in
   ${PROJECT_BINARY_DIR}/package/DaybookConfig.cmake
   INSTALL_DESTINATION ${daybook_cmake_dir} PATH_VARS daybook_proto_dir NO_CHECK_REQUIRED_COMPONENTS_MACRO)
-# A program written against any release builds with every later one: docs/reference/compatibility.md.
+# A project names the oldest release that it needs, and builds with later ones: docs/reference/compatibility.md.
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/package/DaybookConfigVersion.cmake
   COMPATIBILITY AnyNewerVersion)
 install(FILES ${PROJECT_BINARY_DIR}/package/DaybookConfig.cmake ${PROJECT_BINARY_DIR}/package/DaybookConfigVersion.cmake

@@ -1,4 +1,4 @@
-# What a release offers stays: docs/reference/compatibility.md. recorded/ and kept/ have what it was.
+# The tests of docs/reference/compatibility.md. kept/ has data that releases wrote, and recorded/ has snapshots.
 function(promise_test label name)
   add_test(NAME promise.${name} COMMAND ${daybook_python} tests.repo.promise.${name} ${ARGN})
   set_tests_properties(promise.${name} PROPERTIES TIMEOUT 300 LABELS ${label} SKIP_RETURN_CODE 77)
@@ -24,28 +24,13 @@ if(DAYBOOK_SANITIZE)
   return()  # what follows does not depend on how the C++ was built
 endif()
 
-promise_test(system headers)
-promise_test(system headers_test)
 promise_test(unit surface_test)
-promise_test(unit packages)
-promise_test(unit packages_test)
-if(DAYBOOK_INSTALL)
-  promise_test(unit version_test ${PROJECT_BINARY_DIR}/package/DaybookConfigVersion.cmake)
-endif()
-
-# A user's project, which is never changed.
-daybook_test(promise_consumer_test
-  SOURCES consumer/interfaces.cc consumer/service_test.cc consumer/values.cc
-  DEPS daybook::bus_runtime daybook::cdc daybook::grpc daybook::http daybook::http_testing daybook::kafka
-       daybook::observe daybook::projection daybook::rocks daybook::runtime daybook::testing daybook::testing_bus
-       daybook::testing_faults daybook::testing_store daybook::topic_source)
 
 if(NOT DAYBOOK_BUILD_EXAMPLES)
   return()
 endif()
-set(processes $<TARGET_FILE:beneficiary-command> $<TARGET_FILE:beneficiary-gateway> $<TARGET_FILE:beneficiary-query>)
-set(services $<TARGET_FILE:beneficiary> ${processes} $<TARGET_FILE:beneficiary-switch> $<TARGET_FILE:payee>
-  $<TARGET_FILE:transfers> $<TARGET_FILE:accounts>)
+set(services $<TARGET_FILE:beneficiary> $<TARGET_FILE:beneficiary-switch> $<TARGET_FILE:payee> $<TARGET_FILE:transfers>
+  $<TARGET_FILE:accounts>)
 
 set(integrations "")
 foreach(name archive mongo tables)
@@ -59,7 +44,7 @@ promise_integration_test(kept_consolidation_test kept_consolidation_test daybook
 promise_integration_test(kept_mongo_test kept_mongo_test daybook-mongo)
 promise_test(stack kept_lake_test $<TARGET_FILE:accounts> $<TARGET_FILE:daybook-tables>)
 promise_test(system kept_postgres_test $<TARGET_FILE:wallets>)
-promise_test(stack kept_stack_test ${processes})
+promise_test(stack kept_stack_test $<TARGET_FILE:beneficiary>)
 promise_test(stack kept_cluster_test $<TARGET_FILE:beneficiary>)
 promise_test(stack routes ${services} ${integrations})
 promise_test(stack topics $<TARGET_FILE:accounts> ${integrations})

@@ -6,7 +6,7 @@ with their idempotency keys and outcomes.
 
 Release 0.1.0:
     one-process/      a data directory of `beneficiary`, killed after it had ingested tests/fixtures/bos-b and the forty
-    processes/        the directories of `beneficiary-command`, `-gateway` and `-query`, and the topics of their broker
+    processes/        the directories of a command service, a gateway and a query service, and their broker's topics
     switch/           the modes that `beneficiary-switch` kept
 Release 0.2.0, with screening:
     0.2.0/embedded/   like one-process/; some screenings wait for a person, others for their next try

@@ -1,9 +1,9 @@
-"""The directories and topics that the processes of release 0.1.0 left are taken over by today's processes, which answer
-as that release did, send nothing again, and go on.
+"""The directories and topics that the processes of release 0.1.0 left are taken over by the roles of today's
+`beneficiary`, which answer as that release did, send nothing again, and go on.
 
 The broker is a real one. PostgreSQL, Debezium and BOS are left out: no change of theirs is needed to open the data.
 
-Run by ctest; by hand: kept_stack_test.py COMMAND GATEWAY QUERY
+Run by ctest; by hand: kept_stack_test.py BENEFICIARY
 """
 
 import json
@@ -20,7 +20,7 @@ from tests.data_fault import data_fault
 from tests.repo.promise import kept
 from tests.system.service import Service
 
-COMMAND = GATEWAY = QUERY = ""
+BENEFICIARY = ""
 END_OF_LOG = 7993
 SENT = 20
 
@@ -30,9 +30,9 @@ class StackTest(kept.KeptTest):
         self.addCleanup(component.stop, clean=False)
         return component.start()
 
-    def daybook(self, name, binary, **flags):
+    def daybook(self, name, **flags):
         given = {"kafka_brokers": self.broker.bootstrap, **flags}
-        return self.started(Daybook(self.folder / name, name, binary, lambda: given, edges=["admin"]))
+        return self.started(Daybook(self.folder / name, name, BENEFICIARY, lambda: given, edges=["admin"]))
 
     @staticmethod
     def status(process):
@@ -48,11 +48,12 @@ class StackTest(kept.KeptTest):
         self.folder = self.unpack("processes/data.tar.xz")
         # The topics' records are older than a broker keeps them by itself.
         self.broker = self.started(Broker(self.folder / "kafka", Options(extra=kept.BROKER_RETENTION)))
-        command = self.daybook("beneficiary-command", COMMAND, outcome_retention=kept.OUTCOME_RETENTION)
+        command = self.daybook("beneficiary-command", consume_commands="true", publish_events="true", http_address="",
+                               grpc_address="", outcome_retention=kept.OUTCOME_RETENTION)
         # No connector runs here.
-        gateway = self.daybook("beneficiary-gateway", GATEWAY, bos="uk:bos", heartbeat_timeout="0s")
-        with Service(QUERY, self.folder / "beneficiary-query/data", f"--kafka_brokers={self.broker.bootstrap}",
-                     "--compat_instance=uk") as query:
+        gateway = self.daybook("beneficiary-gateway", gateway_only="true", bos="uk:bos", heartbeat_timeout="0s")
+        with Service(BENEFICIARY, self.folder / "beneficiary-query/data", "--queries_only",
+                     f"--kafka_brokers={self.broker.bootstrap}", "--compat_instance=uk") as query:
             self.assert_answers(query, kept.lines_of("processes/answers.ndjson.gz"))
             counters = self.status(gateway)["instances"][0]["counters"]
             self.assertEqual((counters["applied"], counters["published"]), (0, 0), data_fault("changes came in again"))
@@ -72,6 +73,5 @@ class StackTest(kept.KeptTest):
 
 
 if __name__ == "__main__":
-    COMMAND, GATEWAY, QUERY = sys.argv[1:4]
-    del sys.argv[1:4]
+    BENEFICIARY = sys.argv.pop(1)
     unittest.main(verbosity=2)

@@ -1,4 +1,4 @@
-"""Starts each promised program with the settings that turn on all of its routes and topics."""
+"""Starts each program with the settings that turn on all of its routes and topics."""
 
 from __future__ import annotations
 
@@ -22,9 +22,10 @@ CONFIGURATIONS: dict[str, tuple[Sequence[str], dict[str, str]]] = {
     "beneficiary": (ALL_EDGES, {**KAFKA, "bos": "uk:bos", "write_back_address": "{upstream}",
                                 "write_back_instance": "uk", "subscriptions": "true", **SWEEP}),
     "beneficiary+cluster": (ALL_EDGES, {**CLUSTER, "cluster": "journal"}),
-    "beneficiary-command": (("admin",), KAFKA),
-    "beneficiary-gateway": (("admin",), {**KAFKA, "bos": "uk:bos"}),
-    "beneficiary-query": (ALL_EDGES, KAFKA),
+    "beneficiary+commands": (("admin",), {**KAFKA, "consume_commands": "true", "publish_events": "true",
+                                          "http_address": "", "grpc_address": ""}),
+    "beneficiary+gateway": (("admin",), {**KAFKA, "gateway_only": "true", "bos": "uk:bos"}),
+    "beneficiary+topics": (ALL_EDGES, {**KAFKA, "queries_only": "true"}),
     "beneficiary+queries": (ALL_EDGES, {"queries_only": "true", "events_from": "command_side", "partitions": "2",
                                         "writes_address": "{upstream}"}),
     "beneficiary-switch": (("http", "admin"), {"bos_address": "{upstream}", "daybook_address": "{upstream}"}),

@@ -15,7 +15,7 @@ from collections.abc import Container, Iterable, Iterator
 
 from stack import web
 from tests import ROOT
-from tests.repo.promise import corrections, programs, skipping
+from tests.repo.promise import programs, skipping, surface
 
 RECORDED = pathlib.Path(__file__).parent / "recorded" / "routes.txt"
 PATH = re.compile(r'"(/[\w{}./:-]*)"')
@@ -65,11 +65,7 @@ def today(binaries: list[str], more_paths: Iterable[str] = ()) -> list[str]:
 
 
 def findings(routes: list[str], unbuilt: Container[str] = ()) -> list[str]:
-    def covers(route: str) -> bool:
-        return route.split(":")[0] not in unbuilt
-
-    gone = [(route, "is gone") for route in recorded() if route not in routes and covers(route)]
-    return corrections.broken("PATHS", gone, covers=covers)
+    return [f"{route}: is gone" for route in recorded() if route not in routes and route.split(":")[0] not in unbuilt]
 
 
 def main(arguments: list[str]) -> int:
@@ -79,7 +75,7 @@ def main(arguments: list[str]) -> int:
     unbuilt = programs.unbuilt(arguments)
     found = findings(today(arguments), unbuilt)
     skipping.skip_if(programs.not_compared(unbuilt) if not found else "")
-    return corrections.report(found, f"all {len(recorded())} recorded routes exist")
+    return surface.report(found, f"all {len(recorded())} recorded routes exist")
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ usage: surface.py CMAKE-PACKAGE CONTRACTS PROGRAM…   compares today's with rec
        surface.py INTEGRATION                        compares daybook-archive, daybook-mongo or daybook-tables
 
 CMAKE-PACKAGE is the DaybookConfig.cmake of a build, CONTRACTS the program promise_contracts. The integrations are
-separate so that the first tier need not compile them.
+separate so that the first tier need not compile them. Additions pass; update.py rewrites the snapshots.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from collections.abc import Container, Iterable, Iterator
 
 from stack import web
 from tests import ROOT
-from tests.repo.promise import corrections, programs
+from tests.repo.promise import programs
 from tests.repo.promise.contract import Comparison, Finding, without_prose
 
 RECORDED = pathlib.Path(__file__).parent / "recorded"
@@ -35,9 +35,9 @@ EXAMPLE_REASON = re.compile(r'"(?!BEGIN"|COMMIT"|VALUE_CONVERTER"|DAYBOOK_)([A-Z
 COMMAND = re.compile(r"^  daybook-[a-z]+ ([a-z][a-z-]*)\b", re.MULTILINE)
 SETTING = re.compile(r"^  --(\w+)(?:=\w+)?(?:  \(default (.*)\))?$", re.MULTILINE)
 ENVIRONMENT = re.compile(r"Environment: (\w+)_NAME\b")
-# The files with one name a line, and what corrections.txt calls them.
-NAME_LISTS = {"components.txt": "COMPONENTS", "reasons.txt": "REASONS", "subcommands.txt": "SUBCOMMANDS",
-              "defaults.txt": "DEFAULTS"}
+NAME_LISTS = ("components.txt", "reasons.txt", "subcommands.txt", "defaults.txt")  # with one name a line
+ADVICE = ("If users gain from these changes, give their upgrade steps in CHANGELOG.md, and update the snapshots:\n"
+          "  ./dev build && python3 -m tests.repo.promise.update build/dev")
 
 
 def settings(program: str, old: str, new: str) -> Iterator[Finding]:
@@ -163,9 +163,9 @@ def today(package: str, contracts_program: str, binaries: list[str]) -> dict[str
     return texts
 
 
-def part_of(name: str) -> str:
-    """The integration that a file or a finding belongs to. Empty for all others."""
-    return next((one for one in INTEGRATIONS if name.startswith(f"{one}:") or pathlib.Path(name).stem == one), "")
+def part_of(file: str) -> str:
+    """The integration that a file belongs to. Empty for all others."""
+    return next((one for one in INTEGRATIONS if pathlib.Path(file).stem == one), "")
 
 
 def recorded() -> dict[str, str]:
@@ -174,36 +174,40 @@ def recorded() -> dict[str, str]:
 
 
 def findings(texts: dict[str, str], parts: Container[str] = ("", *INTEGRATIONS)) -> list[str]:
-    found: dict[str, list[Finding]] = {name: [] for name in ("SETTINGS", "ROUTES", "CONTRACTS", *NAME_LISTS.values())}
-    missing = []
+    found: list[Finding] = []
     for file, old in recorded().items():
         program = pathlib.Path(file).stem
         if part_of(file) not in parts:
             continue
         if file not in texts:
-            missing.append(f"{file}: the program is gone")
+            found.append((file, "the program is gone"))
         elif file.startswith("help/"):
-            found["SETTINGS"] += settings(program, old, texts[file])
+            found += settings(program, old, texts[file])
         elif file.startswith("openapi/"):
             changes = Comparison(json.loads(old), json.loads(texts[file])).findings()
-            found["ROUTES"] += [(f"{program}:{place}", what) for place, what in changes]
+            found += [(f"{program}:{place}", what) for place, what in changes]
         elif file in NAME_LISTS:
-            found[NAME_LISTS[file]] += gone(old, texts[file])
+            found += gone(old, texts[file])
         else:
-            found["CONTRACTS"] += contracts(old, texts[file])
-    return missing + [line for surface, changes in found.items()
-                      for line in corrections.broken(surface, changes, covers=lambda name: part_of(name) in parts)]
+            found += contracts(old, texts[file])
+    return [f"{name}: {what}" for name, what in found]
+
+
+def report(found: list[str], success: str) -> int:
+    """Prints the result of a comparison, and returns the exit code."""
+    print("\n".join([*found, ADVICE] if found else [success]))
+    return 1 if found else 0
 
 
 def main(arguments: list[str]) -> int:
     if len(arguments) == 1 and (part := part_of(arguments[0])):
-        return corrections.report(findings(texts_of(arguments[0]), [part]), f"{part} is compatible")
+        return report(findings(texts_of(arguments[0]), [part]), f"{part} has all that its snapshots have")
     if len(arguments) < 3 or arguments[0].startswith("-"):
         print(__doc__)
         return 0 if "--help" in arguments or "-h" in arguments else 2
     package, contracts_program, *binaries = arguments
-    return corrections.report(findings(today(package, contracts_program, binaries), [""]),
-                              f"{len(binaries)} programs, the contracts and the components are compatible")
+    return report(findings(today(package, contracts_program, binaries), [""]),
+                  f"{len(binaries)} programs, the contracts and the components have all that the snapshots have")
 
 
 if __name__ == "__main__":

@@ -7,9 +7,8 @@ import copy
 import json
 import re
 import unittest
-from unittest import mock
 
-from tests.repo.promise import corrections, routes, surface
+from tests.repo.promise import routes, surface
 from tests.repo.promise.contract import Comparison, without_prose
 from tests.repo.promise.surface import contracts, settings
 
@@ -56,9 +55,6 @@ class SettingsTest(unittest.TestCase):
 
 class RecordingTest(unittest.TestCase):
     """Takes the recording for today's state, with one line removed."""
-
-    def setUp(self):
-        self.enterContext(mock.patch.object(corrections, "read", return_value={}))
 
     def without(self, file, line):
         texts = surface.recorded()

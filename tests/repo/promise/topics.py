@@ -13,7 +13,7 @@ import sys
 
 from stack import python, records
 from stack.base import wait_until
-from tests.repo.promise import corrections, programs, skipping, surface
+from tests.repo.promise import programs, skipping, surface
 
 HERE = pathlib.Path(__file__).resolve().parent
 RECORDED = HERE / "recorded" / "topics.txt"
@@ -52,11 +52,8 @@ def today(binaries: list[str]) -> str:
 
 
 def findings(text: str, has_sidecar: bool = True) -> list[str]:
-    def covers(topic: str) -> bool:
-        return has_sidecar or not topic.startswith(SIDECAR_TOPIC)
-
-    changes = [(topic, what) for topic, what in surface.contracts(RECORDED.read_text("utf-8"), text) if covers(topic)]
-    return list(corrections.broken("TOPICS", changes, covers=covers))
+    return [f"{topic}: {what}" for topic, what in surface.contracts(RECORDED.read_text("utf-8"), text)
+            if has_sidecar or not topic.startswith(SIDECAR_TOPIC)]
 
 
 def main(arguments: list[str]) -> int:
@@ -66,7 +63,7 @@ def main(arguments: list[str]) -> int:
     has_sidecar = "daybook-mongo" not in programs.unbuilt(arguments)
     found = findings(today(arguments), has_sidecar)
     skipping.skip_if("" if found or has_sidecar else programs.not_compared(["daybook-mongo"]))
-    return int(corrections.report(found, "the recorded topics are unchanged"))
+    return int(surface.report(found, "the recorded topics are unchanged"))
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ stages:
   kafka        one scenario with every role, in a cluster on a real broker
   random       the saved plans of the random test
   compile      the store and changed targets, against Debian 13's RocksDB and the current libraries
+  affected     the tests of the second tier that cover changed modules, least recently passed first
   sanitizers   TSan and ASan on the unit tests of up to three changed modules
   rotation     everything else, least recently passed first; only with --ci, --complete or --stage
 
@@ -23,7 +24,7 @@ import time
 
 from stack.base import Problem, say
 from tests import ROOT
-from tests.repo.check import changes, required, rotation, runner, sanitizers
+from tests.repo.check import affected, changes, required, rotation, runner, sanitizers
 from tests.repo.check.runner import Limits, Runner, Stage
 from tests.repo.check.tasks import Plan, Scope, Task, dev_test
 
@@ -34,11 +35,12 @@ STAGES = [
     Stage("kafka", required.kafka, is_required=True),
     Stage("random", required.random_plans, is_required=True),
     Stage("compile", required.compile_check, is_required=True),
+    Stage("affected", affected.changed_modules, is_required=False),
     Stage("sanitizers", sanitizers.changed_modules, is_required=False),
     Stage("rotation", rotation.rotation, is_required=False),
 ]
 CUT_OFF_MINUTE, LAST_MINUTE = 75, 84  # CI is killed at minute 90
-ROTATION_MINUTES = 15
+AFFECTED_MINUTES, ROTATION_MINUTES = 20, 15
 
 
 def parse() -> argparse.Namespace:
@@ -53,14 +55,17 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--stage", action="append", choices=[stage.name for stage in STAGES], metavar="NAME",
                         help="run only this stage; can be repeated")
     parser.add_argument("--cut-off", type=float, metavar="MINUTE",
-                        help=f"when sanitizers and rotation end; {CUT_OFF_MINUTE} with --ci")
+                        help=f"when the last three stages end; {CUT_OFF_MINUTE} with --ci")
+    parser.add_argument("--affected", type=float, metavar="MINUTES",
+                        help=f"how long the affected tests may take; {AFFECTED_MINUTES} with --ci")
     parser.add_argument("--rotation", type=float, metavar="MINUTES",
                         help=f"how long the rotation may take; {ROTATION_MINUTES} with --ci")
     parser.add_argument("--limit", type=float, metavar="MINUTE",
                         help=f"when the other stages end, and fail; {LAST_MINUTE} with --ci")
     given = parser.parse_args()
-    if given.complete and (given.cut_off, given.rotation, given.limit) != (None, None, None):
-        parser.error("a complete run has no time limit. Leave out --cut-off, --rotation and --limit, or use --ci.")
+    if given.complete and {given.cut_off, given.affected, given.rotation, given.limit} != {None}:
+        parser.error("a complete run has no time limit. Leave out --cut-off, --affected, --rotation and --limit, "
+                     "or use --ci.")
     return given
 
 
@@ -72,7 +77,8 @@ def limits_for(given: argparse.Namespace) -> Limits:
 
     end = moment(given.limit, LAST_MINUTE)
     return Limits(started, min(moment(given.cut_off, CUT_OFF_MINUTE), end), end,
-                  {"rotation": moment(given.rotation, ROTATION_MINUTES) - started})
+                  {"affected": moment(given.affected, AFFECTED_MINUTES) - started,
+                   "rotation": moment(given.rotation, ROTATION_MINUTES) - started})
 
 
 def stages_for(given: argparse.Namespace) -> list[Stage]:

@@ -14,7 +14,7 @@ COPIED = (".ci/run", ".clang-tidy", "stack/[_bp]*.py", "tests/__init__.py", "tes
           "tests/repo/house/*.py", "tests/repo/lint/*.py")
 # Notes each call, and passes one test for each run of tests. BROKEN, SLOW and FAILING are patterns of calls.
 FAKE_DEV = r"""#!/bin/bash
-readonly second_tier='^(stack|browser)$'
+readonly second_tier='^(stack|browser|rebuild)$'
 if [[ $1 == check ]]; then exec "$PYTHON" -m tests.repo.check "${@:2}"; fi
 if [[ $1 == exec ]]; then DAYBOOK_BUILDS=build/$DAYBOOK_DEPS exec "${@:2}"; fi
 if [[ $* == *build.ninja ]]; then [[ $* != $BROKEN ]]; exit; fi
@@ -54,6 +54,7 @@ if __name__ == "__main__":
 """
 SECOND_TIER = "".join(f"add_test({name} true)\nset_tests_properties({name} PROPERTIES LABELS {label})\n" for name, label
                       in (("a.kafka", "stack"), ("b.page", "browser"), ("promise.old", "stack"), ("c.first", "unit")))
+COVERED = '"a.kafka" = ["store", "app", "bus"]\n"b.page" = ["http", "tool"]\n'
 MODULES = ("store", "app", "bus", "http", "tool")
 TOOLS = ("bash", "sh", "env", "git", "date", "dirname", "mkdir", "sleep", "ctest", "ninja", "g++")
 
@@ -71,6 +72,7 @@ class SampleProjectTest(unittest.TestCase):
             text = (ROOT / f"tests/repo/lint/{name}.py").read_text("utf-8")
             self.write(f"tests/repo/lint/{name}.py", FAKE_PROGRAM + text.replace("from __future__", "# "))
         self.write("tests/repo/lint/existing_files.txt", "framework/daybook/app/old.h\n")
+        self.write("tests/repo/check/covered.toml", COVERED)
         self.write("cmake/environment.yml", "")
         self.write(".gitignore", "build/\n__pycache__/\n")
         self.write("dev", FAKE_DEV).chmod(0o755)

@@ -22,7 +22,7 @@ def module_tasks(scope: Scope, sanitizer: str) -> dict[str, Task]:
     modules: dict[str, list[str]] = {}
     for one in executables(scope.configure(preset)):
         if QUICK.admits(one.labels):
-            modules.setdefault(new_files.module_of(os.path.relpath(one.source, ROOT)), []).append(one.target)
+            modules.setdefault(new_files.module_of(os.path.relpath(one.sources[0], ROOT)), []).append(one.target)
     return {module: Task(f"{sanitizer} on {module}",
                          [Step(["./dev", "build", f"--{preset}", *names]), dev_test(preset, "--quick", "--in", module)],
                          sources.digest(sources.with_includes(code_in(module))))

@@ -8,5 +8,8 @@ if(NOT DAYBOOK_SANITIZE)
            COMMAND ${daybook_python} tests.repo.house.labels WORKING_DIRECTORY ${PROJECT_BINARY_DIR})
   add_test(NAME house.every_seeded_bug_has_a_test
            COMMAND ${daybook_python} tests.repo.house.seeded_bugs)
-  set_tests_properties(house.every_test_has_one_label house.every_seeded_bug_has_a_test PROPERTIES LABELS unit)
+  add_test(NAME house.every_second_tier_test_covers_modules
+           COMMAND ${daybook_python} tests.repo.check.affected . WORKING_DIRECTORY ${PROJECT_BINARY_DIR})
+  set_tests_properties(house.every_test_has_one_label house.every_seeded_bug_has_a_test
+                       house.every_second_tier_test_covers_modules PROPERTIES LABELS unit)
 endif()

@@ -9,11 +9,12 @@ import unittest
 
 from stack.base import wait_until
 from stack.process import started_at
-from tests.repo.check.sample_project import MODULES, SampleProjectTest
+from tests.repo.check.sample_project import COVERED, MODULES, SECOND_TIER, SampleProjectTest
 
 FIRST_TIER = ["test --retry", "test --first --retry -- -LE ^starter$"]
 REQUIRED = ["fmt --check", "lint.py", "new_files.py --python", *FIRST_TIER, r"test --rest -R ^promise\. --retry",
             r"test --rest -R ^deployments\.with_copies$ --retry", r"test --rest -R ^random\. --retry"]
+AFFECTED = ["build", r"test --rest -R ^(b\.page)$ --retry", "build", r"test --rest -R ^(a\.kafka)$ --retry"]
 SANITIZERS = [call for preset in ("--tsan-core", "--asan-core") for module in ("tool", "http", "bus") for call in
               (f"build {preset} {module}_test", f"test {preset} --quick --in framework/daybook/{module} --retry")]
 ROTATION = ["build --release daybook_installable",
@@ -31,8 +32,8 @@ class StagesTest(SampleProjectTest):
 
     def test_required_stages_come_first_and_only_they_run_again_on_the_same_content(self):
         code, output = self.ci()
-        self.assertEqual((code, self.calls()), (0, REQUIRED + SANITIZERS + ROTATION), output)
-        self.assertEqual(output.splitlines()[-1], "30 passed, 0 failed")
+        self.assertEqual((code, self.calls()), (0, REQUIRED + AFFECTED + SANITIZERS + ROTATION), output)
+        self.assertEqual(output.splitlines()[-1], "32 passed, 0 failed")
         self.assertEqual(re.findall(r"\[1/1\] framework/daybook/(\w+)/code.cc: passed", output), sorted(MODULES))
         environments = (self.root / "build/environments").read_text().splitlines()
         self.assertEqual(environments[:6], [""] * 6, "required stages change no option, and have no cut-off")
@@ -63,10 +64,11 @@ class StagesTest(SampleProjectTest):
         self.assertEqual(self.calls(), ["build --clang", *ROTATION[:11]])
 
     def test_required_stages_ignore_the_cut_off_which_counts_from_the_start_of_ci(self):
-        code, output = self.check("--ci", "--stage=tests", "--stage=sanitizers",
+        code, output = self.check("--ci", "--stage=tests", "--stage=affected", "--stage=sanitizers",
                                   DAYBOOK_CI_STARTED=str(time.time() - 76 * 60))
         self.assertEqual((code, self.calls()), (0, FIRST_TIER), output)
-        self.assertIn("sanitizers: skipped, because no time was left", output)
+        for stage in ("affected", "sanitizers"):
+            self.assertIn(f"{stage}: skipped, because no time was left", output)
 
     def test_the_rotation_gets_fifteen_minutes_from_its_own_start(self):
         before = time.time()
@@ -182,6 +184,99 @@ class SelectionTest(SampleProjectTest):
         code, output = self.check("--since=nowhere")
         self.assertEqual(code, 2)
         self.assertIn("--since nowhere: this clone has no such commit", output)
+
+
+class AffectedTest(SampleProjectTest):
+    def affected(self, *options):
+        code, output = self.check("--plan", "--stage=affected", *options)
+        self.assertEqual((code, self.calls()), (0, []), output)
+        return re.findall(r"(?m)^  test (\S+): ", output)
+
+    def run_stage(self, *options, **settings):
+        return self.check("--ci", "--stage=affected", *options, **settings)
+
+    def add_test(self, name, command="true", label="stack", covers='["app"]'):
+        self.write("build/dev/CTestTestfile.cmake",
+                   f"add_test({name} {command})\nset_tests_properties({name} PROPERTIES LABELS {label})\n{SECOND_TIER}")
+        self.write("tests/repo/check/covered.toml", f'{COVERED}"{name}" = {covers}\n')
+
+    def test_a_developers_change_selects_the_tests_that_cover_it(self):
+        self.write("framework/daybook/bus/README.md", "")
+        self.write("framework/daybook/bus/tests/code_test.cc", "\n")
+        self.assertEqual(self.affected(), [])
+        self.write("framework/daybook/bus/internal/new.h", "")
+        self.assertEqual(self.affected(), ["a.kafka"])
+        self.assertEqual(self.affected("--since=HEAD~1"), ["a.kafka", "b.page"])
+        self.assertEqual(self.check()[0], 0)
+        self.assertEqual(self.calls()[:len(REQUIRED) + 2], REQUIRED + AFFECTED[2:])
+        self.assertEqual(self.affected(), [])
+
+    def test_the_test_that_passed_least_recently_comes_first_even_before_a_newer_change(self):
+        self.run_stage()
+        self.assertEqual((self.calls(), self.affected("--ci")), (AFFECTED, []))
+        for module in ("http", "store"):
+            self.write(f"framework/daybook/{module}/new.h", "")
+            self.commit()
+        self.assertEqual(self.affected("--ci"), ["b.page", "a.kafka"])
+
+    def test_a_rebuild_comes_last_among_the_tests_that_have_never_passed(self):
+        self.add_test("d.git", label="rebuild", covers='["tool"]')
+        self.assertEqual(self.affected("--ci"), ["b.page", "a.kafka", "d.git"])
+
+    def test_a_failure_fails_the_run_and_the_test_stays_due(self):
+        code, output = self.run_stage(FAILING="*page*")
+        self.assertEqual((code, self.calls(), output.splitlines()[-1]), (1, AFFECTED, "2 passed, 1 failed"))
+        self.assertEqual(self.affected("--ci"), ["b.page"])
+
+    def test_it_gets_twenty_minutes_but_ends_at_the_cut_off(self):
+        for minute, left in ((30, 20), (70, 5)):
+            shutil.rmtree(self.root / "build/cache", ignore_errors=True)
+            environments, before = self.write("build/environments", ""), time.time()
+            self.run_stage(DAYBOOK_CI_STARTED=str(before - minute * 60))
+            (until,) = set(environments.read_text().split())
+            self.assertTrue(before - 1 <= float(until) - left * 60 <= time.time(), until)
+
+    def test_a_build_or_a_test_that_is_cut_off_is_no_failure_and_stays_due(self):
+        for slow, limit, calls in (("build", "--affected", 1), ("test *", "--limit", 2)):
+            sleeper = self.write("build/sleeper", "")
+            for minutes in (0.04, 0.2, 1):  # on a busy machine, the time may be over before the step starts
+                shutil.rmtree(self.root / "build/cache", ignore_errors=True)
+                code, output = self.run_stage(f"{limit}={minutes}", SLOW=slow)
+                if sleeper.read_text():
+                    break
+            self.assertEqual((code, self.calls()), (0, AFFECTED[:calls]), output)
+            self.assertIn("test b.page: cut off, because the time was over", output)
+            self.assertIn("No time was left for: test a.kafka", output)
+            self.assertEqual(self.affected("--ci"), ["b.page", "a.kafka"])
+
+    def test_a_test_covers_its_script_with_its_imports_and_programs(self):
+        self.add_test("d.script", "env tests.system.one.run_test")
+        for name in ("one/main.cc", "one/other_test.py", "deep.py"):
+            self.write(f"tests/system/{name}", "")
+        self.write("tests/system/one/run_test.py", "from tests.system import helper\n")
+        self.write("tests/system/helper.py", "from . import deep\n")
+        self.commit()
+        for name, expected in (("one/other_test.py", []), ("one/main.cc", ["d.script"]), ("deep.py", ["d.script"])):
+            self.write(f"tests/system/{name}", "\n")
+            self.assertEqual(self.affected(), expected, name)
+            self.commit()
+
+    def test_a_googletest_executable_is_selected_by_its_suites_before_it_is_built(self):
+        source = self.write("framework/daybook/bus/tests/kafka_test.cc", "TEST(Log, A) {}\nTEST_F(Group, B) {}\n")
+        self.write("build/dev/test_sources.txt", f"kafka_test|stack||{source}\n")
+        self.write("tests/repo/check/covered.toml", f'{COVERED}kafka_test = ["bus"]\n')
+        self.check("--stage=affected")
+        self.assertEqual(self.calls(), ["build", "test --rest -R ^(Group|Log)[./] --retry"])
+
+    def test_a_missing_test_a_missing_module_and_a_stale_path_fail(self):
+        verify = (sys.executable, "-m", "tests.repo.check.affected", "build/dev")
+        self.assertEqual(self.run_program(*verify)[0], 0)
+        self.write("tests/repo/check/covered.toml", '"a.kafka" = ["store", "app", "bus", "http", "gone"]\n')
+        for code, output in (self.run_program(*verify), self.run_stage()):
+            self.assertEqual(code, 1, output)
+            for fault in ("b.page covers no module", "a.kafka covers gone, which has no code",
+                          "No test covers framework/daybook/tool"):
+                self.assertIn(fault, output)
 
 
 class ChecksTest(SampleProjectTest):

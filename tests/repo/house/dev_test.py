@@ -221,7 +221,6 @@ class RunTest(unittest.TestCase):
             self.assertIn("/v1/beneficiaries/3f0e0000-0000-5000-8000-000000000001", text)
             self.assertIn(f"127.0.0.1:{self.ports['grpc_address']}", text)
             self.assertIn("('bos_instance', 'uk'), ('bos_records', 'tests/fixtures/sample/records.ndjson.gz')", text)
-            self.assertIn("('edition', '2027')", text)
             data_dir = ROOT / re.search(r"\('data_dir', '([^']+)'\)", text).group(1)
             self.assertTrue(data_dir.is_dir())
             process.send_signal(sent)

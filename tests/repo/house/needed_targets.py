@@ -49,7 +49,7 @@ class Executable:
     target: str
     labels: list[str]
     names: list[tuple[str, bool]]  # as names_in gives them
-    source: str  # the first one
+    sources: list[str]
 
     def may_have(self, regex: str) -> bool:
         return any(may_match(regex, name) if goes_on else re.search(regex, name) for name, goes_on in self.names)
@@ -60,7 +60,7 @@ def executables(build: pathlib.Path) -> Iterator[Executable]:
         target, labels, prefix, sources = line.split("|")
         texts = [pathlib.Path(source).read_text("utf-8") for source in sources.split(";")]
         names = [(prefix + name, more) for text in texts for name, more in names_in(text)]
-        yield Executable(target, labels.split(";"), names, sources.split(";")[0])
+        yield Executable(target, labels.split(";"), names, sources.split(";"))
 
 
 def outputs_of(build: pathlib.Path) -> dict[str, str]:
@@ -107,7 +107,8 @@ def needed(build: pathlib.Path, selection: Selection) -> tuple[set[str], set[str
     """Labels and targets."""
     candidates = [one for one in executables(build) if selection.admits(one.labels)]
     if selection.folder:
-        candidates = [one for one in candidates if pathlib.Path(one.source).is_relative_to(ROOT / selection.folder)]
+        folder = ROOT / selection.folder
+        candidates = [one for one in candidates if pathlib.Path(one.sources[0]).is_relative_to(folder)]
     known = listed_tests(build / selection.folder, "--exclude-regex", "_NOT_BUILT$", *selection.options())
     chosen = [one for one in candidates if one.may_have(selection.name)]
     if not known and not chosen:

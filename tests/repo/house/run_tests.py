@@ -170,7 +170,7 @@ def run(build: pathlib.Path, results: pathlib.Path, options: Sequence[str], unti
     junit.unlink(missing_ok=True)
     verdicts = Verdicts()
     outcome = Outcome(0, [], set())
-    if until is None or until > time.time():
+    if until is None or until > time.time() + 1:  # CTest would take a stop time within this second for tomorrow's
         outcome = run_ctest(build, ["--output-junit", str(junit.resolve()), *options], until)
     if until is not None and until <= time.time() + STOP_SECONDS:
         verdicts.skipped = not_started(build, options, outcome.started)

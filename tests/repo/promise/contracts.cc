@@ -5,9 +5,11 @@
 #include <iostream>
 #include <string>
 
-#include "beneficiary/domain/topics.h"
-#include "beneficiary/processes/commands.h"
+#include "beneficiary/processes/aggregates.h"
+#include "beneficiary/processes/topics.h"
+#include "daybook/app/app.h"
 #include "daybook/cluster/journal_topic.h"
+#include "daybook/topics/tests/topic_service.h"
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/descriptor.pb.h"
 
@@ -76,7 +78,9 @@ int main() {
     if (file == nullptr) return 1;
     Print(*file);
   }
-  for (const TopicSpec& topic : daybook::topics::TopicsOf(beneficiary::BeneficiaryCommands(), 1)) Print(topic);
+  daybook::App app({.name = "beneficiary"});
+  beneficiary::AddAggregates(app);
+  for (const TopicSpec& topic : daybook::topics::TopicsOf(app, beneficiary::BeneficiaryTopics())) Print(topic);
   Print(daybook::cluster::JournalTopic("beneficiary.journal", 4, 3));
   return 0;
 }

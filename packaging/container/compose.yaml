@@ -10,8 +10,6 @@
 # For writes through "query", add --writes_address=0.0.0.0:9097 to "command" and --writes_address=command:9097 to
 # "query". Do not publish that port. Give "command" --write_back_address and --write_back_instance, so that the writes
 # reach BOS, and --screening_url to screen them.
-#
-# This file is for new installations. With existing volumes, read docs/guides/editions.md before you keep --edition.
 services:
   beneficiary:
     profiles:
@@ -19,7 +17,6 @@ services:
     image: beneficiary
     command:
       - beneficiary
-      - --edition=2027
       - --data_dir=/data
       - --wait_for_data
       - --http_address=0.0.0.0:8080
@@ -43,7 +40,6 @@ services:
       - beneficiary
       - --consume_commands
       - --publish_events
-      - --edition=2027
       - --data_dir=/data
       - --wait_for_data
       - --http_address=0.0.0.0:8080
@@ -66,8 +62,8 @@ services:
       - topics
     image: beneficiary
     command:
-      - beneficiary-gateway
-      - --edition=2027
+      - beneficiary
+      - --gateway_only
       - --data_dir=/data
       - --wait_for_data
       - --admin_address=0.0.0.0:9092
@@ -85,8 +81,8 @@ services:
       - topics
     image: beneficiary
     command:
-      - beneficiary-query
-      - --edition=2027
+      - beneficiary
+      - --queries_only
       - --data_dir=/data
       - --wait_for_data
       - --http_address=0.0.0.0:8080
@@ -110,7 +106,6 @@ services:
     image: beneficiary
     command:
       - beneficiary-switch
-      - --edition=2027
       - --data_dir=/data
       - --wait_for_data
       - --http_address=0.0.0.0:8070

@@ -6,11 +6,6 @@ imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 # Required: the program's name on the image's PATH, or its path.
 program: ""
-# The prefix of its environment variables, which its --help shows. Empty: the program's name in capitals.
-envPrefix: ""
-# 2027, 0 or auto. With auto, a new installation gets 2027, and an upgrade keeps what it has. `helm template` and Argo CD
-# cannot tell them apart, so they get 0. Programs built with Daybook 0.4.0 or earlier need 0.
-edition: auto
 # Further settings of the program, without dashes, such as {log_level: debug}. Keep secrets in files or in `env`.
 settings: {}
 env: []
@@ -47,7 +42,7 @@ tls:
 # Use "[::]" for IPv6.
 bindHost: 0.0.0.0
 clusterDomain: cluster.local
-# Set http and grpc to 0 for a program that has no such settings.
+# Set http and grpc to 0 for a gateway, or a program that has no such settings.
 ports:
   http: 8080
   grpc: 9090

@@ -363,7 +363,7 @@ groups:
           do: "Check that daybook backup --follow runs beside the service, and read its output. After a restart, it must first upload a base backup."
           runbook_url: docs/operate/monitor.md#alerts
 
-  # For the Beneficiary example. `job` is the name of the program, as in prometheus.yml.
+  # For the Beneficiary example. `job` names the role, as in prometheus.yml.
   - name: beneficiary
     rules:
       - alert: NobodyPublishes

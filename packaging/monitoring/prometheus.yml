@@ -1,5 +1,6 @@
 # What Prometheus needs to watch the Beneficiary service, with the ports of /etc/beneficiary. Copy the
-# jobs and rule_files into your own configuration, and put in your machines.
+# jobs and rule_files into your own configuration, and put in your machines. The roles share one program, so
+# only the job tells them apart.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

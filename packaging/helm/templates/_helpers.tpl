@@ -36,43 +36,6 @@ securityContext: {{ toJson .Values.securityContext }}
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
 
-{{/* Not empty if `settings` or `env` has the edition. */}}
-{{- define "daybook.hasOwnEdition" -}}
-{{- if hasKey .Values.settings "edition" }}true{{ end }}
-{{- range .Values.env }}
-{{- if eq .name (printf "%s_EDITION" (include "daybook.envPrefix" $)) }}true{{ end }}
-{{- end }}
-{{- end }}
-
-{{- define "daybook.envPrefix" -}}
-{{ .Values.envPrefix | default (regexReplaceAll "[^A-Z0-9]" (base .Values.program | upper) "_") }}
-{{- end }}
-
-{{/*
-The edition that the chart passes, or 0. The pods' Service records it, because operators delete the StatefulSet to resize
-its volumes. IsInstall alone proves nothing: it is also true without a cluster, and volumes outlive their release.
-*/}}
-{{- define "daybook.edition" -}}
-{{- $edition := "0" }}
-{{- if regexMatch "^[0-9]+$" (toString .Values.edition) }}
-{{- $edition = toString .Values.edition }}
-{{- else if not (include "daybook.hasOwnEdition" .) }}
-{{- $service := lookup "v1" "Service" .Release.Namespace (printf "%s-pods" .Release.Name) }}
-{{- if $service }}
-{{- $edition = dig "metadata" "annotations" "daybook/edition" "0" $service }}
-{{- else if .Release.IsInstall }}
-{{- /* A cluster returns a list object even if it has no items. */}}
-{{- with lookup "v1" "PersistentVolumeClaim" .Release.Namespace "" }}
-{{- $edition = "2027" }}
-{{- range .items }}
-{{- if regexMatch (printf "^data-%s-[0-9]+$" $.Release.Name) .metadata.name }}{{ $edition = "0" }}{{ end }}
-{{- end }}
-{{- end }}
-{{- end }}
-{{- end }}
-{{- $edition }}
-{{- end }}
-
 {{/* The settings that the chart derives. The data is in a subfolder, so that a restore can move it aside. */}}
 {{- define "daybook.settings" -}}
 data_dir: /data/service
@@ -101,6 +64,9 @@ admin_key_file: /secrets/admin/tls.key
 cluster: {{ quote .Values.cluster.journal }}
 cluster_address: "{{ .Values.bindHost }}:{{ .Values.ports.cluster }}"
 cluster_advertised_address: "$(POD_NAME).{{ include "daybook.podDomain" . }}:{{ .Values.ports.cluster }}"
+{{- if .Values.cluster.zoneField }}
+cluster_zone: "$(POD_ZONE)"
+{{- end }}
 {{- end }}
 {{- if .Values.cluster.tlsSecret }}
 cluster_certificate_file: /secrets/cluster/tls.crt

@@ -2,14 +2,33 @@
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,44}$" .Release.Name) }}
 {{- fail "The release's name must start with a letter, and have at most 45 letters, digits and dashes." }}
 {{- end }}
-{{- if and (include "daybook.hasOwnEdition" .) (regexMatch "^[0-9]+$" (toString .Values.edition)) }}
-{{- fail "The edition is set twice. Remove it from settings and env." }}
+{{- if not (has (toString .Values.edition) (list "<nil>" "auto" "2027")) }}
+{{- fail "The strict access rules always apply. Check them with --print_access, and remove the value edition. With --reuse-values, pass --set edition=auto." }}
+{{- end }}
+{{- if hasKey .Values.settings "edition" }}
+{{- fail "The strict access rules always apply. Remove edition from settings, and upgrade without --reuse-values. `helm get values` prints your values." }}
+{{- end }}
+{{- /* Without its flag, the same program would silently relax its access rules. */}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- range dig "spec" "template" "spec" "containers" list $running }}
+{{- if and (eq .image $.Values.image) (has "--edition=2027" (.args | default list)) }}
+{{- fail "This chart needs a program built with Daybook 0.6.0 or later. Set image to a new tag or digest in the same upgrade." }}
+{{- end }}
+{{- end }}
+{{- $roles := dict "beneficiary-command" "consume_commands: true, publish_events: true, http_address: \"\", grpc_address: \"\"" "beneficiary-gateway" "gateway_only: true" "beneficiary-query" "queries_only: true" }}
+{{- with get $roles (base .Values.program) }}
+{{- fail (printf "%s is a role now. Set program to beneficiary, and add {%s} to settings." $.Values.program .) }}
 {{- end }}
 {{- $derived := include "daybook.settings" . | fromYaml }}
 {{- with .Values }}
 {{- range $name, $_ := .settings }}
 {{- if or (hasKey $derived $name) (eq $name "cluster") }}
 {{- fail (printf "The chart sets --%s itself. Remove it from settings, and see values.yaml." $name) }}
+{{- end }}
+{{- end }}
+{{- range .env }}
+{{- if and (hasKey $derived "cluster_zone") (hasSuffix "_CLUSTER_ZONE" .name) }}
+{{- fail (printf "The chart's --cluster_zone would override %s. Remove it from env, or set cluster.zoneField to \"\"." .name) }}
 {{- end }}
 {{- end }}
 {{- if and (gt (int .replicas) 1) (not .cluster.journal) (not .independentReplicas) }}
@@ -46,7 +65,8 @@
 {{- if .cluster.journal }}
 {{- fail (print "backup.continuous is only for a single instance: a cluster's journal already has every write. " $instead) }}
 {{- end }}
-{{- if or .independentReplicas (has (toString .settings.queries_only | lower) (list "true" "t" "yes" "y" "1")) }}
+{{- $on := list "true" "t" "yes" "y" "1" }}
+{{- if or .independentReplicas (has (toString .settings.queries_only | lower) $on) (has (toString .settings.gateway_only | lower) $on) }}
 {{- fail (print "backup.continuous is not for query services and gateways, which have no log. " $instead) }}
 {{- end }}
 {{- if semverCompare "<1.29.0-0" $.Capabilities.KubeVersion.Version }}

@@ -2,7 +2,6 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Release.Name }}-pods
-  annotations: {daybook/edition: {{ include "daybook.edition" . | quote }}}
   labels: {{- include "daybook.labels" . | nindent 4 }}
 spec:
   clusterIP: None

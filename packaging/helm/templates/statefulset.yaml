@@ -44,9 +44,6 @@ spec:
           {{- include "daybook.container" . | nindent 10 }}
           command: [{{ quote .Values.program }}]
           args:
-            {{- with include "daybook.edition" . | int }}
-            - --edition={{ . }}
-            {{- end }}
             {{- range $settings := list (include "daybook.settings" . | fromYaml) .Values.settings }}
             {{- range $name, $value := $settings }}
             - {{ printf "--%s=%s" $name (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
@@ -56,8 +53,7 @@ spec:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             {{- if and .Values.cluster.journal .Values.cluster.zoneField }}
-            # Releases before 0.5.0 ignore this variable, but would refuse the flag.
-            - name: {{ include "daybook.envPrefix" . }}_CLUSTER_ZONE
+            - name: POD_ZONE
               valueFrom: {fieldRef: {fieldPath: {{ quote .Values.cluster.zoneField }}}}
             {{- end }}
             {{- range .Values.env }}

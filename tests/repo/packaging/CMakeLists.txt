@@ -36,6 +36,9 @@ endforeach()
 add_test(NAME packaging.workflow COMMAND ${daybook_python} tests.repo.packaging.workflow_test)
 set_tests_properties(packaging.workflow PROPERTIES TIMEOUT 300 LABELS "system;costly" SKIP_RETURN_CODE 77)
 
+add_test(NAME packaging.debian_upgrade COMMAND ${daybook_python} tests.repo.packaging.upgrade_test)
+set_tests_properties(packaging.debian_upgrade PROPERTIES TIMEOUT 120 LABELS system SKIP_RETURN_CODE 77)
+
 # The Helm chart. These install Helm and Kubernetes with micromamba.
 add_test(NAME packaging.chart COMMAND ${daybook_python} tests.repo.packaging.chart_test)
 set_tests_properties(packaging.chart PROPERTIES TIMEOUT 900 LABELS "system;costly" SKIP_RETURN_CODE 77)

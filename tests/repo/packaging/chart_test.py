@@ -26,16 +26,7 @@ def manual_values(without: str = "repository:") -> dict[str, Any]:
     return from_yaml("".join(one for one in examples if without not in one))[0]
 
 
-def editions(stateful_set: Any) -> list[str]:
-    arguments = stateful_set["spec"]["template"]["spec"]["containers"][0]["args"]
-    return [one.removeprefix("--edition=") for one in arguments if one.startswith("--edition=")]
-
-
 class ValuesTest(unittest.TestCase):
-    def test_without_a_cluster_only_a_value_turns_the_edition_on(self) -> None:
-        self.assertEqual(editions(render({})["StatefulSet/accounts"]), [])
-        self.assertEqual(editions(render({"edition": 2027})["StatefulSet/accounts"]), ["2027"])
-
     def test_mistakes_are_refused_by_name(self) -> None:
         mistakes: dict[str, dict[str, Any]] = {
             "image": {"image": ""},
@@ -44,7 +35,10 @@ class ValuesTest(unittest.TestCase):
             "kafka.brokers": {"cluster": {"journal": "j"}},
             "kafka.files": {"kafka": {"secret": "s"}},
             "--data_dir": {"settings": {"data_dir": "/tmp"}},
-            "set twice": {"edition": 0, "settings": {"edition": 2027}},
+            "rules always apply": {"edition": 0},
+            "edition from settings": {"settings": {"edition": 2027}},
+            "gateway_only: true": {"program": "/usr/bin/beneficiary-gateway"},
+            "would override A_CLUSTER_ZONE": {"cluster": {"journal": "j"}, "env": [{"name": "A_CLUSTER_ZONE"}]},
             "backup.instance": {"backup": {"claim": "c", "instance": 1}},
             "adminFrom": {"monitoring": {"podMonitor": True}},
             "backup.repository": {"backup": REPOSITORY | {"repository": "s3://accounts"}},
@@ -54,6 +48,7 @@ class ValuesTest(unittest.TestCase):
             "cluster's journal": {"backup": CONTINUOUS, "cluster": {"journal": "j"}, "kafka": {"brokers": "k:1"}},
             "query services": {"backup": CONTINUOUS, "settings": {"queries_only": True}},
             "and gateways": {"backup": CONTINUOUS, "independentReplicas": True},
+            "have no log": {"backup": CONTINUOUS, "settings": {"gateway_only": True}},
             "restoring": {"restoring": True, "replicas": 0},
         }
         for text, values in mistakes.items():
@@ -100,19 +95,16 @@ class ValuesTest(unittest.TestCase):
                          ["--admin_address=0.0.0.0:9091", "--data_dir=/data/service", "--shutdown_delay=10s",
                           "--wait_for_data=true", "--in_flight_max=2000000", "--must_exist=false"])
 
-    def test_a_cluster_gets_its_zone_in_a_variable_that_older_programs_ignore(self) -> None:
-        cluster = {"program": "/bin/order-book", "cluster": {"journal": "j"}, "kafka": {"brokers": "k:1"}}
-        cases: list[tuple[dict[str, Any], list[str]]] = [
-            ({}, []),
-            (cluster, ["ORDER_BOOK_CLUSTER_ZONE"]),
-            (cluster | {"envPrefix": "SHOP"}, ["SHOP_CLUSTER_ZONE"]),
-            (cluster | {"cluster": {"journal": "j", "zoneField": ""}}, []),
-        ]
-        source = {"fieldRef": {"fieldPath": "metadata.labels['topology.kubernetes.io/zone']"}}
-        for values, names in cases:
+    def test_a_cluster_gets_the_zone_of_its_pod(self) -> None:
+        cluster = {"cluster": {"journal": "j"}, "kafka": {"brokers": "k:1"}}
+        zone = {"name": "POD_ZONE",
+                "valueFrom": {"fieldRef": {"fieldPath": "metadata.labels['topology.kubernetes.io/zone']"}}}
+        without_zones = cluster | {"cluster": {"journal": "j", "zoneField": ""}}
+        for values, has_zone in (({}, False), (cluster, True), (without_zones, False)):
             container = render(values)["StatefulSet/accounts"]["spec"]["template"]["spec"]["containers"][0]
-            self.assertEqual(container["env"][1:], [{"name": name, "valueFrom": source} for name in names])
-            self.assertNotIn("cluster_zone", str(container["args"]))
+            self.assertEqual(container["env"][1:], [zone] * has_zone)
+            self.assertEqual([one for one in container["args"] if "zone" in one],
+                             ["--cluster_zone=$(POD_ZONE)"] * has_zone)
 
     def test_the_rules_alert_only_on_their_own_release(self) -> None:
         objects = render(manual_values())
@@ -163,30 +155,28 @@ class ControlPlaneTest(unittest.TestCase):
         self.api.call("POST", f"{batch}/jobs", {"metadata": {"name": name}, "spec": job})
         return job["template"]["spec"]
 
-    def test_only_a_new_installation_gains_the_edition_and_upgrades_keep_it(self) -> None:
-        sets = "/apis/apps/v1/namespaces/created/statefulsets"
+    def test_an_upgrade_with_the_values_of_release_0_5_works_or_names_its_step(self) -> None:
+        def deploy(release: str, *flags: str, chart: pathlib.Path = CHART) -> str:
+            kubernetes.helm(self.home, "upgrade", "--install", release, chart, "--namespace", NAMESPACE, *flags,
+                            values=SINGLE)
+            return str(self.api.call("GET", f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/{release}")["spec"])
 
-        def deploy(release: str, *flags: str, chart: pathlib.Path = CHART) -> list[str]:
-            kubernetes.helm(self.home, "upgrade", "--install", release, chart, "--namespace=created",
-                            "--create-namespace", *flags, values=SINGLE)
-            return editions(self.api.call("GET", f"{sets}/{release}"))
-
+        # That chart had two more defaults, and passed the flag to new installations.
         earlier = shutil.copytree(CHART, self.home / "earlier")
-        for file, text in (("values.yaml", "edition: auto"), ("templates/services.yaml", "annotations: {daybook/.*"),
-                           ("templates/statefulset.yaml", "- --edition=.*")):
-            (earlier / file).write_text(re.sub(text, "", (earlier / file).read_text("utf-8")), "utf-8")
-        self.assertEqual((deploy("new"), deploy("old", chart=earlier)), (["2027"], []))
-        for flags in (["--reuse-values"], [], ["--reset-values"]):
-            self.assertEqual((deploy("new", *flags), deploy("old", *flags)), (["2027"], []), flags)
-        self.api.call("DELETE", f"{sets}/new")
-        self.assertEqual(deploy("new"), ["2027"])
-        self.assertEqual((deploy("new", "--set=edition=0"), deploy("new")), ([], []))
-        self.assertEqual((deploy("old", "--set=edition=2027"), deploy("old")), (["2027"], ["2027"]))
-        self.assertEqual(deploy("own", "--set=settings.edition=0"), ["0"])
-        self.api.call("POST", "/api/v1/namespaces/created/persistentvolumeclaims", {
-            "metadata": {"name": "data-kept-0"},
-            "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}})
-        self.assertEqual((deploy("kept"), deploy("other")), ([], ["2027"]))
+        (earlier / "templates/checks.yaml").unlink()
+        for file, old, new in (("values.yaml", "\nsettings:", '\nedition: auto\nenvPrefix: ""\nsettings:'),
+                               ("templates/statefulset.yaml", "args:\n", "args:\n            - --edition=2027\n")):
+            (earlier / file).write_text((earlier / file).read_text("utf-8").replace(old, new), "utf-8")
+        upgrade = ("--reuse-values", "--set=image=accounts.invalid/accounts:2")
+        self.assertIn("--edition", deploy("usual", chart=earlier))
+        with self.assertRaisesRegex(Problem, "Set image to a new tag"):
+            deploy("usual", "--reuse-values")
+        for _ in range(2):
+            self.assertNotIn("edition", deploy("usual", *upgrade))
+        deploy("lenient", "--set=edition=0", chart=earlier)
+        with self.assertRaisesRegex(Problem, "--set edition=auto"):
+            deploy("lenient", *upgrade)
+        self.assertNotIn("edition", deploy("lenient", *upgrade, "--set=edition=auto"))
 
     def test_a_restricted_namespace_admits_a_single_service_and_a_cluster(self) -> None:
         self.install("single", SINGLE)

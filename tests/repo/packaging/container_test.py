@@ -68,8 +68,9 @@ class ContainerTest(unittest.TestCase):
     def check_command(self, command: list[str]) -> dict[str, str]:
         known, flags = help_of(command[0]), flags_of(command)
         self.assertLessEqual(set(flags), set(known), command[0])
+        served = {"admin_address"} if "gateway_only" in flags else set(known)
         for name in ("http_address", "grpc_address", "admin_address"):
-            self.assertEqual(name in flags, name in known, f"{command[0]}: the default of {name} is for one machine")
+            self.assertEqual(name in flags, name in served, f"{command[0]}: the default of {name} is for one machine")
         return flags
 
     def test_the_image_runs_a_program_with_flags_that_it_has(self) -> None:

@@ -24,10 +24,13 @@ from stack.base import HOST, free_ports
 from tests import ROOT
 from tests.needs import need_debian_libraries
 from tests.repo.packaging import chart
+from tests.repo.packaging.scratch_system import ScratchSystem
 from tests.system.service import wait_for
 
 BUILD = ""
-SERVICES = ["beneficiary", "beneficiary-command", "beneficiary-gateway", "beneficiary-query", "beneficiary-switch"]
+PROGRAMS = ["beneficiary", "beneficiary-switch"]
+ROLES = ["beneficiary-command", "beneficiary-gateway", "beneficiary-query"]
+SERVICES = PROGRAMS + ROLES
 BACKUPS = ["beneficiary-backup", "beneficiary-command-backup"]
 WITHOUT_SERVICE = {"daybook", "libdaybook-dev"}
 RELEASE = ("env", f"PYTHONPATH={ROOT}", sys.executable, f"{ROOT}/packaging/release.py")
@@ -45,25 +48,6 @@ def seconds(duration: str) -> int:
     found = re.fullmatch(r"(\d+)s?", duration)
     assert found, duration
     return int(found[1])
-
-
-class ScratchSystem:
-    """A root for dpkg. Stubs keep the packages' scripts away from this machine's users and services."""
-
-    def __init__(self, root: pathlib.Path) -> None:
-        self.root = root
-        (root / "var/lib/dpkg").mkdir(parents=True)
-        (root / "stubs").mkdir()
-        for program in ("adduser", "systemctl", "deb-systemd-invoke"):
-            (root / "stubs" / program).symlink_to("/bin/true")
-
-    def editions_after(self, *steps: tuple[str, str | pathlib.Path]) -> set[str]:
-        """Runs dpkg for each step, and returns the programs that then have the edition."""
-        for step in steps:
-            run("env", f"PATH={self.root}/stubs:/usr/sbin:/usr/bin:/sbin:/bin", "dpkg", f"--root={self.root}",
-                f"--log={self.root}/log", "--force-not-root,script-chrootless,unsafe-io", *step)
-        return {file.stem for file in self.root.glob("etc/*/*")
-                if re.search(r"(?im)^\w*edition ?= ?2027", file.read_text("utf-8"))}
 
 
 class PackagesTest(unittest.TestCase):
@@ -93,14 +77,14 @@ class PackagesTest(unittest.TestCase):
         return dict(SETTING.findall((self.root / f"etc/beneficiary/{service}.conf").read_text("utf-8")))
 
     def command(self, service: str) -> list[str]:
-        program, config = shlex.split(self.unit(service)["ExecStart"])
+        program, *role, config = shlex.split(self.unit(service)["ExecStart"])
         self.assertTrue(config.startswith("--config=/etc/"), config)
-        return [f"{self.root}{program}", config.replace("=", f"={self.root}", 1)]
+        return [f"{self.root}{program}", *role, config.replace("=", f"={self.root}", 1)]
 
     def test_there_is_a_package_for_the_services_and_one_for_the_tool(self) -> None:
         self.assertEqual(set(self.packages) - {"daybook-mongo", "daybook-tables"},
                          {"beneficiary", "daybook", "daybook-archive", "libdaybook-dev"})
-        for name, programs in (("beneficiary", SERVICES), ("daybook", ["daybook"])):
+        for name, programs in (("beneficiary", PROGRAMS), ("daybook", ["daybook"])):
             needed = run("dpkg-deb", "-f", self.packages[name], "Depends")
             self.assertIn("librocksdb", needed)
             self.assertIn("ca-certificates", needed)
@@ -152,7 +136,7 @@ class PackagesTest(unittest.TestCase):
         for name, file in self.packages.items():
             version = run("dpkg-parsechangelog", "--show-field=Version", "-l", share / f"doc/{name}/changelog.gz")
             self.assertEqual(version, run("dpkg-deb", "-f", file, "Version"))
-        for program in (*SERVICES, "daybook"):
+        for program in (*PROGRAMS, "daybook"):
             self.assertIn(f".SH NAME\n{program} ", run("zcat", share / f"man/man1/{program}.1.gz"))
         self.assertIn(".TP\n\\-\\-data_dir", run("zcat", share / "man/man1/beneficiary.1.gz"))
 
@@ -165,42 +149,30 @@ class PackagesTest(unittest.TestCase):
         run("dpkg-deb", "-e", self.packages["beneficiary"], control)
         self.assertCountEqual((control / "conffiles").read_text("utf-8").split(),
                               [f"/etc/beneficiary/{service}.conf" for service in SERVICES + BACKUPS])
-        for script in ("postinst", "prerm", "postrm"):
+        for script in ("preinst", "postinst", "prerm", "postrm"):
             run("sh", "-n", control / script)
             self.assertTrue(os.access(control / script, os.X_OK), script)
 
-    def without_programs(self, name: str, version: str) -> pathlib.Path:
-        """Repacks a package's settings and scripts. Version 0 has no postinst, so it knows no edition."""
-        tree = pathlib.Path(tempfile.mkdtemp(dir=self.root.parent))
-        shutil.copytree(self.root / "etc" / name, tree / "etc" / name)
-        run("dpkg-deb", "-e", self.packages[name], tree / "DEBIAN")
-        (tree / "DEBIAN/control").write_text(
-            f"Package: {name}\nVersion: {version}\nArchitecture: all\nMaintainer: none\nDescription: none\n", "utf-8")
-        if version == "0":
-            (tree / "DEBIAN/postinst").unlink()
-        run("dpkg-deb", "--build", tree)
-        return tree.with_suffix(".deb")
+    def test_the_units_of_the_roles_run_the_one_program_and_the_command_service_has_no_api(self) -> None:
+        self.assertEqual([self.unit(role)["ExecStart"].split()[:-1] for role in ROLES], [
+            ["/usr/bin/beneficiary", "--consume_commands", "--publish_events", "--http_address=", "--grpc_address="],
+            ["/usr/bin/beneficiary", "--gateway_only"], ["/usr/bin/beneficiary", "--queries_only"]])
 
-    def test_only_a_new_installation_gains_the_edition_and_upgrades_keep_it(self) -> None:
-        for name in self.packages.keys() - WITHOUT_SERVICE:
-            with self.subTest(name):
-                system = ScratchSystem(self.root.parent / f"system-{name}")
-                earlier, current, later = (("--install", self.without_programs(name, one)) for one in "012")
-                remove, purge = ("--remove", name), ("--purge", name)
-                programs = set(SERVICES) if name == "beneficiary" else {name}
-                self.assertEqual(system.editions_after(earlier, current, remove, later), set())
-                self.assertEqual(system.editions_after(purge, current), programs)
-                (system.root / "var/lib" / name).mkdir()
-                self.assertEqual(system.editions_after(later, remove, later), programs)
-                for program in programs:
-                    file = f"etc/{name}/{program}.edition"
-                    unit = (self.root / f"usr/lib/systemd/system/{program}.service").read_text("utf-8")
-                    self.assertIn(f"EnvironmentFile=-/{file}\n", unit)
-                    described = run(self.command(program)[0], "--help")
-                    self.assertIn("  --edition ", described)
-                    prefix = re.findall(r"Environment: (\w+)_NAME", described)[0]
-                    self.assertIn(f"\n{prefix}_EDITION=2027\n", (system.root / file).read_text("utf-8"))
-                self.assertEqual(system.editions_after(purge, later), set())
+    def test_each_role_reads_its_migrated_files(self) -> None:
+        system = ScratchSystem(self.root.parent / "system")
+        system.install_earlier()
+        for role, prefix in zip(ROLES, ("BENEFICIARY_COMMAND", "GATEWAY", "QUERY"), strict=True):
+            (system.etc / f"{role}.conf").write_text("edition = 2027\n", "utf-8")
+            (system.etc / f"{role}.env").write_text(f"{prefix}_EDITION=0\n{prefix}_DRAIN_TIMEOUT=soon\n", "utf-8")
+        control = self.root.parent / "upgrade-control"
+        run("dpkg-deb", "-e", self.packages["beneficiary"], control)
+        system.install(control, self.root / "etc/beneficiary", "0.6.0")
+        for role in ROLES:
+            variables = (system.etc / f"{role}.env").read_text("utf-8").split()
+            with self.assertRaisesRegex(AssertionError, "code 2\n.*variable BENEFICIARY_DRAIN_TIMEOUT"):
+                run("env", *variables, *self.command(role)[:-1], f"--config={system.etc}/{role}.conf")
+            with self.assertRaisesRegex(AssertionError, "code 2\n.*--kafka_brokers"):
+                run(*self.command(role)[:-1], f"--config={system.etc}/{role}.conf")
 
     def test_the_units_are_sound(self) -> None:
         if shutil.which("systemd-analyze") is None:
@@ -223,7 +195,7 @@ class PackagesTest(unittest.TestCase):
                 self.assertGreater(int(unit["TimeoutStopSec"]), 3 * seconds(known["drain_timeout"]))
 
     def test_what_needs_no_other_system_serves_with_the_command_line_of_its_unit(self) -> None:
-        for service in ("beneficiary", "beneficiary-switch"):
+        for service in PROGRAMS:
             with self.subTest(service):
                 edges = [f"--{name}=127.0.0.1:0" for name in self.settings(service)
                          if name in ("http_address", "grpc_address", "admin_address")]
@@ -285,7 +257,7 @@ class PackagesTest(unittest.TestCase):
                 self.assertEqual(str(done.returncode), self.unit(name)["RestartPreventExitStatus"], done.stderr)
 
     def test_what_needs_brokers_says_so_and_is_not_restarted(self) -> None:
-        for service in ("beneficiary-command", "beneficiary-gateway", "beneficiary-query"):
+        for service in ROLES:
             with self.subTest(service):
                 done = subprocess.run(self.command(service), capture_output=True, text=True, timeout=60, check=False)
                 self.assertIn("--kafka_brokers", done.stderr)

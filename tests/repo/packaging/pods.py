@@ -69,7 +69,7 @@ class Pod:
     def _localize(self, spec: Any, container: Any, texts: list[str]) -> list[str]:
         places = {f"{one['mountPath']}/": f"{self._folder(spec, one['name'])}/" for one in container["volumeMounts"]}
         pattern = re.compile("|".join(map(re.escape, places)))
-        arguments = [self.relocate(one.replace("$(POD_NAME)", self.name)) for one in texts]
+        arguments = [self.relocate(one.replace("$(POD_NAME)", self.name).replace("$(POD_ZONE)", "")) for one in texts]
         return [pattern.sub(lambda found: places[found[0]], f"{one}/")[:-1] for one in arguments]
 
     def _command(self, program: str, spec: Any, container: Any, arguments: list[str] | None = None) -> list[str]:

@@ -34,7 +34,14 @@ Release 0.4.0:
     0.4.0/lake/            as in 0.3.0
     0.4.0/lake-policy/     a table of captured rows with an erasure policy, and the directory of `daybook-tables`
     0.4.0/mongo/           as in 0.3.0, with versioned documents and replaced settings
-The scripts in recorders/ wrote 0.3.0/query/ and the last seven.
+Release 0.5.0:
+    0.5.0/repository/      a continuous backup of `accounts`, with a base, segments and an erasure
+    0.5.0/processes/       like processes/, with half of tests/fixtures/sample; the broker has the other half too
+    0.5.0/cluster/, query/ as in 0.3.0
+    0.5.0/replicas/        like 0.4.0/cluster/
+    0.5.0/shares/          atomic transfers on four partitions, of which eight are reserved at shares
+    the other folders      as in 0.4.0
+The scripts in recorders/ write the folders of their names.
 
 No test may depend on the date. So services run with OUTCOME_RETENTION and without --screening_url, and brokers with
 BROKER_RETENTION. Some data names loopback ports that its service calls. A test must own them first.
@@ -100,6 +107,14 @@ def differences(then, status, headers, body):
     for name, key in (("ETag", "etag"), ("X-Total-Count", "total")):
         found += [] if headers.get(name) == then[key] else [f"{name} {headers.get(name)}, was {then[key]}"]
     return found
+
+
+def is_settled(instances, partitions):
+    """Whether a cluster is well, and each of its instances is ready and leads a partition."""
+    pages = [json.loads(instance.request("GET", "/cluster", edge="admin")[2]) for instance in instances]
+    leaders = [sum(partition["here"] for partition in page["partitions"]) for page in pages]
+    return (all(page["well"] for page in pages) and min(leaders) > 0 and sum(leaders) == partitions
+            and all(instance.request("GET", "/readyz", edge="admin")[0] == 200 for instance in instances))
 
 
 class KeptTest(unittest.TestCase):

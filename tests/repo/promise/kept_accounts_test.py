@@ -1,4 +1,4 @@
-"""Today's `accounts` finishes the sagas and erasures that earlier releases left, and restores a backup.
+"""Today's `accounts` finishes the sagas and erasures that earlier releases left, and restores their backups.
 
 The sagas' steps time out after an hour, and that hour is over at every later date. So the kept deadlines must fire,
 and each saga must finish its pending call and then undo its steps.
@@ -34,10 +34,10 @@ ERASED = "(?i)varnhope|tellwater"  # the holders of erased-swept and erased-pend
 
 
 class AccountsCase(kept.KeptTest):
-    release = ""
+    name = ""
 
     def setUp(self):
-        self.folder = self.unpack(f"{self.release}/accounts/data.tar.xz")
+        self.folder = self.unpack(f"{self.name}/data.tar.xz")
         self.partner = self.enterContext(contextlib.closing(KeyedPartner()))
 
     def start(self, name, **options):
@@ -55,7 +55,7 @@ class AccountsCase(kept.KeptTest):
 
 
 class Release3Test(AccountsCase):
-    release = "0.3.0"
+    name = KEPT
 
     def account(self, service, name):
         return self.get(service, f"/accounts/{IDS[name]}", STAFF)
@@ -117,11 +117,11 @@ class Release3Test(AccountsCase):
 
 
 class Release4Test(AccountsCase):
-    release = "0.4.0"
+    name = "0.4.0/accounts"
 
     def test_indexes_cursors_and_a_restricted_key_are_kept_and_the_saga_finishes(self):
-        service, facts = self.start("data"), kept.facts_of("0.4.0/accounts")
-        waiting, answers = facts["waiting"], kept.lines_of("0.4.0/accounts/answers.ndjson.gz")
+        service, facts = self.start("data"), kept.facts_of(self.name)
+        waiting, answers = facts["waiting"], kept.lines_of(f"{self.name}/answers.ndjson.gz")
         for then in answers:  # the timeout changes that account, but not its place in the lists
             then["json"]["items"] = [{"id": waiting} if row["id"] == waiting else row for row in then["json"]["items"]]
         self.assert_answers(service, answers, at_least=36)
@@ -140,6 +140,38 @@ class Release4Test(AccountsCase):
             ["Émile Sample", "Emile Top", "emilia Test"])
         self.assertEqual(service.stop(), 0)
         self.run_tool(DAYBOOK, "verify", self.folder / "data")
+
+
+class Release5Test(Release4Test):
+    name = "0.5.0/accounts"
+
+
+class RepositoryTest(AccountsCase):
+    name = "0.5.0/repository"
+
+    def assert_restored(self, *options, missing=()):
+        self.partner.faults = Faults()
+        self.run_tool(DAYBOOK, "verify", self.folder / "vault")
+        self.run_tool(DAYBOOK, "restore", self.folder / "vault", self.folder / "data",
+                      f"--erasure_register={self.folder}/register", *options)
+        service = self.start("data", until=Service.SERVING)
+        paths = [f"/accounts/{key}" for key in missing]
+        answers = [then for then in kept.lines_of(f"{self.name}/answers.ndjson.gz") if then["request"] not in paths]
+        self.assert_eventually(lambda: {service.request("GET", then["request"], STAFF)[0] for then in answers}, {200})
+        self.assert_answers(service, answers, at_least=6)
+        self.assertEqual([service.request("GET", path, STAFF)[0] for path in paths], [404] * len(paths))
+        status, _, body = service.request("GET", f"/accounts/{kept.facts_of(self.name)['erased']}", STAFF)
+        self.assertNotIn(b"Erased Holder", body, data_fault("an erased holder is served"))
+        return status, json.loads(body)
+
+    def test_a_continuous_backup_is_restored_to_its_end(self):
+        status, erased = self.assert_restored()
+        self.assertEqual((status, erased["holder"]), (200, ""))
+
+    def test_a_restore_to_an_earlier_time_withholds_what_was_erased_later(self):
+        facts = kept.facts_of(self.name)
+        _, problem = self.assert_restored(f"--before={facts['cut']}", missing=facts["late"])
+        self.assertEqual(problem["type"], f"{PROBLEM}erasures-missing")
 
 
 if __name__ == "__main__":

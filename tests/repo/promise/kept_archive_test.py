@@ -36,12 +36,18 @@ class ArchiveTest(kept.KeptTest):
         self.assert_erasure_continues(service, folder, kept_erasures=1)
 
     def test_release_4_continues_its_topic(self):
-        folder, facts = self.unpack("0.4.0/archive/data.tar.xz"), kept.facts_of("0.4.0/archive")
+        self.assert_topic_continues("0.4.0/archive")
+
+    def test_release_5_continues_its_topic(self):
+        self.assert_topic_continues("0.5.0/archive")
+
+    def assert_topic_continues(self, name):
+        folder, facts = self.unpack(f"{name}/data.tar.xz"), kept.facts_of(name)
         with self.start(folder) as service:
-            self.assert_answers(service, kept.lines_of("0.4.0/archive/answers.ndjson.gz"), at_least=10)
+            self.assert_answers(service, kept.lines_of(f"{name}/answers.ndjson.gz"), at_least=10)
         for port in facts["former_ports"]:
             self.reserve(port)
-        broker = self.start_broker(self.unpack("0.4.0/archive/kafka.tar.xz"))
+        broker = self.start_broker(self.unpack(f"{name}/kafka.tar.xz"))
         # Two duplicates, two events that the kept erasures cover, and a new event.
         produce(broker, event("reused", 1), event("reused", 2), event("late", 3, subject="customer/3"),
                 event("late", 5, **ACCOUNT), event("later", 11))

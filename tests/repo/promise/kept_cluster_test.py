@@ -29,6 +29,7 @@ JOURNAL_SETTINGS = {
 # A killed instance holds its partitions until its session ends.
 FLAGS = (f"--cluster={JOURNAL}", "--cluster_replication=1", "--partitions=4", "--cluster_session_timeout=2s",
          f"--outcome_retention={kept.OUTCOME_RETENTION}")
+PUBLISHING = ("--publish_events", "--replication=1", "--subscriptions")
 
 
 class ClusterCase(kept.KeptTest):
@@ -42,7 +43,7 @@ class ClusterCase(kept.KeptTest):
 
     def unpack_broker(self, name):
         kafka = self.unpack(f"{name}/kafka.tar.xz") / "kafka"
-        (kafka / "ports.json").unlink()  # the broker then chooses free ports
+        (kafka / "ports.json").unlink(missing_ok=True)  # the broker then chooses free ports
         self.reserve_former_ports(kafka)
         return kafka
 
@@ -67,14 +68,18 @@ class Release2Test(ClusterCase):
         self.assert_instance_continues(folder / "data", broker)
 
 
-class Release3Test(ClusterCase):
+class PublishingTest(ClusterCase):
     """One broker serves all steps, because its start takes longer than they do."""
 
-    KEPT = "0.3.0/cluster"
+    def test_release_3(self):
+        self.assert_an_instance_a_query_service_and_a_new_instance_continue("0.3.0")
+
+    def test_release_5(self):
+        self.assert_an_instance_a_query_service_and_a_new_instance_continue("0.5.0")
 
     def instance(self, folder):
-        return self.enterContext(Service(BENEFICIARY, folder, *FLAGS, "--publish_events", "--replication=1",
-                                         "--subscriptions", f"--kafka_brokers={self.broker.bootstrap}"))
+        return self.enterContext(Service(BENEFICIARY, folder, *FLAGS, *PUBLISHING,
+                                         f"--kafka_brokers={self.broker.bootstrap}"))
 
     def published(self):
         """Returns the committed event records by their places."""
@@ -83,23 +88,24 @@ class Release3Test(ClusterCase):
 
     def assert_only_one_write_is_published(self, path):
         now = self.published()
-        before = [then for then in kept.lines_of(f"{self.KEPT}/published.ndjson.gz") if ".events." in then["topic"]]
+        before = [then for then in kept.lines_of(f"{self.name}/published.ndjson.gz") if ".events." in then["topic"]]
         self.assertEqual([now.pop((then["topic"], then["partition"], then["offset"]), None) for then in before], before)
         subjects = [dict(record["headers"])["ce_subject"] for record in now.values()]
         self.assertEqual([subject for subject in subjects if subject != "daybook/omitted"],
                          [f"beneficiary/{path.rpartition('/')[2]}"], data_fault("old events were published again"))
 
-    def test_an_instance_a_query_service_and_a_new_instance_continue(self):
-        facts, answers = kept.facts_of(self.KEPT), kept.lines_of(f"{self.KEPT}/answers.ndjson.gz")
+    def assert_an_instance_a_query_service_and_a_new_instance_continue(self, release):
+        self.name = f"{release}/cluster"
+        facts, answers = kept.facts_of(self.name), kept.lines_of(f"{self.name}/answers.ndjson.gz")
         path, token = f"/v1/beneficiaries/{facts['first_id']}", {"Consistency-Token": facts["token"]}
-        self.broker = self.start_broker(self.unpack_broker(self.KEPT))
-        folder = self.unpack("0.3.0/query/data.tar.xz")
+        self.broker = self.start_broker(self.unpack_broker(self.name))
+        folder = self.unpack(f"{release}/query/data.tar.xz")
         query = self.enterContext(Service(BENEFICIARY, folder / "data", "--queries_only",
                                           f"--kafka_brokers={self.broker.bootstrap}"))
         self.assert_answers(query, answers)
 
-        instance = self.instance(self.unpack(f"{self.KEPT}/data.tar.xz") / "data")
-        self.assert_retries(instance, f"{self.KEPT}/retries.ndjson.gz")
+        instance = self.instance(self.unpack(f"{self.name}/data.tar.xz") / "data")
+        self.assert_retries(instance, f"{self.name}/retries.ndjson.gz")
         self.assert_answers(instance, answers)
         self.assertEqual(self.get(query, path, token), self.get(instance, path, token))
         written = json.loads(self.change(instance, path)[1])
@@ -110,7 +116,7 @@ class Release3Test(ClusterCase):
         self.assertEqual(instance.stop(), 0)
 
         instance = self.instance(folder / "empty")
-        self.assert_retries(instance, f"{self.KEPT}/retries.ndjson.gz")
+        self.assert_retries(instance, f"{self.name}/retries.ndjson.gz")
         self.assertEqual(self.get(instance, path), written, data_fault("a later write is lost"))
         self.assert_answers(instance, [then for then in answers if facts["first_id"] not in then["body"]], at_least=40)
         self.assert_only_one_write_is_published(path)

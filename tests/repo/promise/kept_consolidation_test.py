@@ -59,8 +59,14 @@ class ConsolidationTest(case.ApplyCase, kept.KeptTest):
         self.assertEqual(kept.lost(events, list(self.service.events())), [], data_fault("the kept events differ"))
         self.assert_merge_continues()
 
-    def test_release_4_with_a_truncation_ordered_keys_and_equal_rows(self):
-        events = self.load("0.4.0")
+    def test_release_4(self):
+        self.assert_a_truncation_ordered_keys_and_equal_rows_continue("0.4.0")
+
+    def test_release_5(self):
+        self.assert_a_truncation_ordered_keys_and_equal_rows_continue("0.5.0")
+
+    def assert_a_truncation_ordered_keys_and_equal_rows_continue(self, release):
+        events = self.load(release)
         self.launch([])
         self.until(lambda: "accept-truncation eu 'public.staging'" in self.service.readiness())
         self.until(lambda: '"message":"serving"' in self.service.said())

@@ -52,8 +52,17 @@ class LakeTest(kept.KeptTest):
     def test_release_4(self):
         self.assert_rows_stay_events_follow_once_and_erasures_complete("0.4.0/lake")
 
-    def test_a_table_of_release_4_remembers_what_a_captured_change_erases(self):
-        folder = self.unpack("0.4.0/lake-policy/data.tar.xz")
+    def test_release_5(self):
+        self.assert_rows_stay_events_follow_once_and_erasures_complete("0.5.0/lake")
+
+    def test_the_policy_of_release_4(self):
+        self.assert_a_table_remembers_what_a_captured_change_erases("0.4.0/lake-policy")
+
+    def test_the_policy_of_release_5(self):
+        self.assert_a_table_remembers_what_a_captured_change_erases("0.5.0/lake-policy")
+
+    def assert_a_table_remembers_what_a_captured_change_erases(self, name):
+        folder = self.unpack(f"{name}/data.tar.xz")
         source = self.enterContext(CapturedSource(TABLES, folder, 100, {1: None, 2: "GONE-2"}))
         source.copy("--retain=0s")
         clients = [(client["ref"], client["name"]) for row in source.rows() if (client := row["public_client"])]

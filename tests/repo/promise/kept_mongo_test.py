@@ -26,7 +26,7 @@ from tests.system.mongo_outbox import case  # noqa: E402
 SENT = 4  # the later events were still in the outbox
 
 
-class MongoTest(case.Case):
+class MongoCase(case.Case):
     def assert_as_kept(self, events, expected):
         found = [{"key": event.key.decode(), "value": event.value.decode(),
                   "headers": {name: value.decode() for name, value in event.headers.items()}} for event in events]
@@ -73,19 +73,31 @@ class MongoTest(case.Case):
 
         return event_of
 
-    def test_release_3(self):
-        event_of = self.assert_continues("0.3.0/mongo", "quotes", {"_id": 6})
-        self.assertEqual(event_of({"_id": 7.0})["subject"], 'quote/{ "$numberDouble" : "7.0" }')
-
-    def test_release_4_with_versions_and_replaced_settings(self):
+    def assert_versions_and_replaced_settings_continue(self, name):
         fields = {"key_field": "number", "version_field": "version", "time_field": "at"}
-        event_of = self.assert_continues("0.4.0/mongo", "versions", {"_id": "6.1", "number": 6, "version": 1}, **fields)
+        event_of = self.assert_continues(name, "versions", {"_id": "6.1", "number": 6, "version": 1}, **fields)
         outdated = self.sidecar(collection="insurance.versions", topic="versions.events", omit="replaced", **fields)
         self.await_problem(outdated.start(), "is outdated")
         event = event_of({"number": 6.0, "version": 2})
         self.assertEqual((event["subject"], event["type"]), ("quote/6", "quote.updated"))
 
 
+class Release3And4Test(MongoCase):
+    def test_release_3(self):
+        event_of = self.assert_continues("0.3.0/mongo", "quotes", {"_id": 6})
+        self.assertEqual(event_of({"_id": 7.0})["subject"], 'quote/{ "$numberDouble" : "7.0" }')
+
+    def test_release_4(self):
+        self.assert_versions_and_replaced_settings_continue("0.4.0/mongo")
+
+
+class Release5Test(MongoCase):
+    """It needs servers of its own, because its collection and topic have the names of release 0.4.0."""
+
+    def test_release_5(self):
+        self.assert_versions_and_replaced_settings_continue("0.5.0/mongo")
+
+
 if __name__ == "__main__":
-    MongoTest.arguments = argparse.Namespace(program=pathlib.Path(sys.argv.pop(1)))
+    MongoCase.arguments = argparse.Namespace(program=pathlib.Path(sys.argv.pop(1)))
     unittest.main(verbosity=2)

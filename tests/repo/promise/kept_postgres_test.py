@@ -1,4 +1,4 @@
-"""Today's framework continues the read models that release 0.4.0 kept in PostgreSQL, without rebuilding them.
+"""Today's framework continues the read models that earlier releases kept in PostgreSQL, without rebuilding them.
 
 Run by ctest; by hand: kept_postgres_test.py WALLETS   exits with 77 if there is no PostgreSQL
 """
@@ -12,24 +12,30 @@ from tests.repo.promise import kept, skipping
 from tests.system.postgres.wallets import Wallets, running_postgres
 
 WALLETS = ""
-KEPT = "0.4.0/postgres"
 ENTRIES = ["a|10", "a|1", "b|10", "c|10", "c|100", "d|10", "p1|-5", "p2|5"]
 
 
 class PostgresTest(kept.KeptTest):
-    def test_rows_checkpoints_parked_events_and_the_served_version_are_kept(self):
-        folder = self.unpack(f"{KEPT}/data.tar.xz")
+    def test_release_4(self):
+        self.assert_continues_with("0.4.0/postgres", {"cents": 140, "deposits": 5}, parked=2)
+
+    def test_release_5(self):
+        # It parked only the refused part of the payment.
+        self.assert_continues_with("0.5.0/postgres", {"cents": 145, "deposits": 6}, parked=1)
+
+    def assert_continues_with(self, name, total, parked):
+        """Rows, checkpoints, parked events and the served version are kept."""
+        folder = self.unpack(f"{name}/data.tar.xz")
         server = self.enterContext(running_postgres(folder))
-        server.sql((kept.HERE / "kept" / KEPT / "models.sql").read_text("utf-8"))
+        server.sql((kept.HERE / "kept" / name / "models.sql").read_text("utf-8"))
         server.sql("CREATE VIEW report AS SELECT id, cents FROM wallets_balances_v1.wallet")  # a rebuild drops it
         service = self.enterContext(Wallets(WALLETS, folder / "data", "--partitions=2", "--release=2",
                                             f"--postgres_url={server.url()}")).wait_caught_up()
-        self.assert_answers(service, kept.lines_of(f"{KEPT}/answers.ndjson.gz"), at_least=4)
-        self.assertEqual(service.get("/total", kept.facts_of(KEPT)["token"]),
-                         {"cents": 140, "deposits": 5, "schema": "wallets_totals_v2"})
+        self.assert_answers(service, kept.lines_of(f"{name}/answers.ndjson.gz"), at_least=4)
+        self.assertEqual(service.get("/total", kept.facts_of(name)["token"]), total | {"schema": "wallets_totals_v2"})
 
         server.sql("ALTER TABLE wallets_totals_v2.entry DROP CONSTRAINT positive")
-        self.assertEqual(service.admin("POST", "/models/totals.v2/parked:retry?all").get("applied"), 2)
+        self.assertEqual(service.admin("POST", "/models/totals.v2/parked:retry?all").get("applied"), parked)
         before = service.get("/wallet?id=a")
         self.assertEqual(service.get("/wallet?id=a", service.deposit("a", 1)), before | {"cents": 11, "version": 3})
         self.assertEqual(service.wait_caught_up().stop(), 0)

@@ -1,4 +1,4 @@
-"""Today's `accounts` continues a cluster that release 0.4.0 ran with --copies=2, and imports that cluster's backup.
+"""Today's `accounts` continues the clusters that earlier releases ran with --copies=2, and imports their backups.
 
 The open sagas are undoing their steps, which have no timeout, so the date does not matter.
 
@@ -19,16 +19,18 @@ from tests.repo.promise.keyed_partner import KeyedPartner
 from tests.system.service import Service
 
 ACCOUNTS = DAYBOOK = ""
-KEPT = "0.4.0/cluster"
-FACTS = kept.facts_of(KEPT)
+
+
+def flags_for(journal, broker, partner):
+    return (f"--cluster={journal}", "--cluster_replication=1", "--cluster_partitions=4", "--copies=2",
+            f"--kafka_brokers={broker.bootstrap}", f"--outcome_retention={kept.OUTCOME_RETENTION}",
+            f"--validator_url={partner.url}", f"--bank_url={partner.url}", "--open_access")
 
 
 class ReplicasTest(kept.KeptTest):
     def use_journal(self, journal):
         self.partner = self.enterContext(contextlib.closing(KeyedPartner()))
-        self.flags = (f"--cluster={journal}", "--cluster_replication=1", "--cluster_partitions=4", "--copies=2",
-                      f"--kafka_brokers={self.broker.bootstrap}", f"--outcome_retention={kept.OUTCOME_RETENTION}",
-                      f"--validator_url={self.partner.url}", f"--bank_url={self.partner.url}", "--open_access")
+        self.flags = flags_for(journal, self.broker, self.partner)
 
     def start(self, *names):
         """Starts them together, because each one needs the others' partitions."""
@@ -40,15 +42,6 @@ class ReplicasTest(kept.KeptTest):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             return list(pool.map(start_one, names))
 
-    def wait_until_settled(self, instances):
-        def is_settled():
-            pages = [self.get(instance, "/cluster", edge="admin") for instance in instances]
-            leaders = [sum(partition["here"] for partition in page["partitions"]) for page in pages]
-            return (all(page["well"] for page in pages) and min(leaders) > 0 and sum(leaders) == 4
-                    and all(instance.request("GET", "/readyz", edge="admin")[0] == 200 for instance in instances))
-
-        self.assert_eventually(is_settled, True)
-
     def create(self, instance, key):
         body = json.dumps({"client_id": "c1", "holder": key, "email": f"{key}@example.com"})
         status, _, text = instance.request("POST", "/accounts", {"Idempotency-Key": key}, body, timeout=90)
@@ -56,19 +49,19 @@ class ReplicasTest(kept.KeptTest):
         return text.decode()
 
     def assert_as_kept(self, instances):
-        self.wait_until_settled(instances)
+        self.assert_eventually(lambda: kept.is_settled(instances, 4), True)
         for instance in instances:
-            self.assert_answers(instance, kept.lines_of(f"{KEPT}/answers.ndjson.gz"), at_least=34)
-            events = self.get(instance, f"/events?wait=0&after={FACTS['cursor']}")["events"]
-            self.assertEqual([event["id"] for event in events], FACTS["events_after_cursor"],
+            self.assert_answers(instance, self.answers, at_least=34)
+            events = self.get(instance, f"/events?wait=0&after={self.facts['cursor']}")["events"]
+            self.assertEqual([event["id"] for event in events], self.facts["events_after_cursor"],
                              data_fault("the kept cursor skips or repeats events"))
-        self.assertIn(FACTS["accounts"]["kept-key-0"], self.create(instances[-1], "kept-key-0"),
+        self.assertIn(self.facts["accounts"]["kept-key-0"], self.create(instances[-1], "kept-key-0"),
                       data_fault("a kept key is forgotten"))
 
     def assert_open_work_finishes(self, instances):
         def effects():
             records = self.partner.records()
-            return {name: records[key].effects for name, key in FACTS["accounts"].items() if key in records}
+            return {name: records[key].effects for name, key in self.facts["accounts"].items() if key in records}
 
         def states_after_a_sweep():
             self.sweep(instances[0])
@@ -76,8 +69,8 @@ class ReplicasTest(kept.KeptTest):
             return [erasure["state"] for erasure in erasures if erasure["stream"].startswith("account/")]
 
         self.partner.faults = Faults()
-        self.assert_eventually(effects, FACTS["remaining_calls"])
-        self.assertLessEqual(set(FACTS["pending_keys"]), {key for _, key in self.partner.calls.copy()},
+        self.assert_eventually(effects, self.facts["remaining_calls"])
+        self.assertLessEqual(set(self.facts["pending_keys"]), {key for _, key in self.partner.calls.copy()},
                              data_fault("a pending call has another key"))
         self.assert_eventually(states_after_a_sweep, ["swept"] * 2)
         self.create(instances[-1], "later")
@@ -87,9 +80,16 @@ class ReplicasTest(kept.KeptTest):
         for instance in instances:
             self.run_tool(DAYBOOK, "verify", instance.data_dir)
 
-    def test_the_instances_a_new_instance_and_the_backup_continue(self):
-        self.folder = self.unpack(f"{KEPT}/data.tar.xz")
-        for port in FACTS["former_ports"]:
+    def test_release_4(self):
+        self.assert_the_instances_a_new_instance_and_the_backup_continue("0.4.0/cluster")
+
+    def test_release_5(self):
+        self.assert_the_instances_a_new_instance_and_the_backup_continue("0.5.0/replicas")
+
+    def assert_the_instances_a_new_instance_and_the_backup_continue(self, name):
+        self.facts, self.answers = kept.facts_of(name), kept.lines_of(f"{name}/answers.ndjson.gz")
+        self.folder = self.unpack(f"{name}/data.tar.xz")
+        for port in self.facts["former_ports"]:
             self.reserve(port)
         self.broker = self.start_broker(self.folder / "kafka")
         shutil.copy(self.folder / "a0.register", self.folder / "imported.register")

@@ -1,42 +1,51 @@
-"""The directories and topics that the processes of release 0.1.0 left are taken over by the roles of today's
-`beneficiary`, which answer as that release did, send nothing again, and go on.
+"""The roles of today's `beneficiary` take over the directories and topics of an earlier command service, gateway and
+query service. They answer as that release did, send nothing again, and go on.
 
 The broker is a real one. PostgreSQL, Debezium and BOS are left out: no change of theirs is needed to open the data.
 
 Run by ctest; by hand: kept_stack_test.py BENEFICIARY
 """
 
+import gzip
 import json
 import subprocess
 import sys
 import unittest
 
 from stack import python, records
-from stack.base import wait_until
-from stack.daybook import Service as Daybook
-from stack.kafka import Broker, Options
-from tests import ROOT
+from tests import FIXTURES, ROOT
 from tests.data_fault import data_fault
 from tests.repo.promise import kept
 from tests.system.service import Service
 
 BENEFICIARY = ""
-END_OF_LOG = 7993
+# By the names of their folders.
+ROLES = {
+    "beneficiary-command": ("--consume_commands", "--publish_events", "--http_address=", "--grpc_address=",
+                            f"--outcome_retention={kept.OUTCOME_RETENTION}"),
+    "beneficiary-gateway": ("--gateway_only", "--bos=uk:bos", "--heartbeat_timeout=0s"),  # no connector runs here
+    "beneficiary-query": ("--queries_only", "--compat_instance=uk"),
+}
 SENT = 20
 
 
+def start(program, folder, name, broker):
+    edges = ("rest", "grpc", "admin") if name == "beneficiary-query" else ("admin",)
+    return Service(program, folder / name / "data", *ROLES[name], f"--kafka_brokers={broker.bootstrap}", edges=edges)
+
+
+def status(service):
+    return json.loads(service.request("GET", "/status", edge="admin")[2])
+
+
 class StackTest(kept.KeptTest):
-    def started(self, component):
-        self.addCleanup(component.stop, clean=False)
-        return component.start()
+    def start(self, name):
+        return self.enterContext(start(BENEFICIARY, self.folder, name, self.broker))
 
-    def daybook(self, name, **flags):
-        given = {"kafka_brokers": self.broker.bootstrap, **flags}
-        return self.started(Daybook(self.folder / name, name, BENEFICIARY, lambda: given, edges=["admin"]))
-
-    @staticmethod
-    def status(process):
-        return json.loads(process.admin("/status")[1])
+    def assert_log_ends_at(self, command, position):
+        events = status(command)["stages"]["events"]
+        self.assertEqual((events["durable_position"], events["published_position"]), (position, position),
+                         data_fault("the log is longer or shorter than it was"))
 
     def send_commands(self):
         interpreter = python.environment("records", records.REQUIREMENTS) / "bin" / "python"
@@ -44,32 +53,42 @@ class StackTest(kept.KeptTest):
         subprocess.run([interpreter, sender, self.broker.bootstrap, "5", str(SENT), "1000", "1"], check=True,
                        stdout=subprocess.DEVNULL)
 
-    def test_every_store_and_topic_is_taken_over(self):
-        self.folder = self.unpack("processes/data.tar.xz")
-        # The topics' records are older than a broker keeps them by itself.
-        self.broker = self.started(Broker(self.folder / "kafka", Options(extra=kept.BROKER_RETENTION)))
-        command = self.daybook("beneficiary-command", consume_commands="true", publish_events="true", http_address="",
-                               grpc_address="", outcome_retention=kept.OUTCOME_RETENTION)
-        # No connector runs here.
-        gateway = self.daybook("beneficiary-gateway", gateway_only="true", bos="uk:bos", heartbeat_timeout="0s")
-        with Service(BENEFICIARY, self.folder / "beneficiary-query/data", "--queries_only",
-                     f"--kafka_brokers={self.broker.bootstrap}", "--compat_instance=uk") as query:
-            self.assert_answers(query, kept.lines_of("processes/answers.ndjson.gz"))
-            counters = self.status(gateway)["instances"][0]["counters"]
-            self.assertEqual((counters["applied"], counters["published"]), (0, 0), data_fault("changes came in again"))
-            events = self.status(command)["stages"]["events"]
-            self.assertEqual((events["durable_position"], events["published_position"]), (END_OF_LOG, END_OF_LOG),
-                             data_fault("the log is longer or shorter than it was"))
+    def test_every_store_and_topic_of_release_1_is_taken_over(self):
+        end_of_log, self.folder = 7993, self.unpack("processes/data.tar.xz")
+        self.broker = self.start_broker(self.folder / "kafka")
+        command, gateway, query = map(self.start, ROLES)
+        self.assert_answers(query, kept.lines_of("processes/answers.ndjson.gz"))
+        counters = status(gateway)["instances"][0]["counters"]
+        self.assertEqual((counters["applied"], counters["published"]), (0, 0), data_fault("changes came in again"))
+        self.assert_log_ends_at(command, end_of_log)
 
-            self.send_commands()
+        def is_shown():
+            end = status(command)["stages"]["events"]["durable_position"]
+            return end > end_of_log and all(model["position"] == end for model in status(query)["models"])
 
-            def shown():
-                models = json.loads(query.request("GET", "/status", edge="admin")[2])["models"]
-                end = self.status(command)["stages"]["events"]["durable_position"]
-                return end > END_OF_LOG and all(model["position"] == end for model in models)
+        self.send_commands()
+        self.assert_eventually(is_shown, True)
+        self.assertEqual([one.stop() for one in (gateway, command, query)], [0, 0, 0])
 
-            self.assertTrue(wait_until(shown, 120), query.request("GET", "/status", edge="admin"))
-            self.assertEqual(query.stop(), 0)
+    def test_the_gateway_of_release_5_continues_at_its_positions(self):
+        facts, self.folder = kept.facts_of("0.5.0/processes"), self.unpack("0.5.0/processes/data.tar.xz")
+        for port in facts["former_ports"]:
+            self.reserve(port)
+        self.broker = self.start_broker(self.folder / "kafka")
+        command, query = self.start("beneficiary-command"), self.start("beneficiary-query")
+        self.assert_answers(query, kept.lines_of("0.5.0/processes/answers.ndjson.gz"), at_least=12)
+        self.assert_log_ends_at(command, facts["end_of_log"])
+
+        gateway = self.start("beneficiary-gateway")
+        with gzip.open(FIXTURES / "sample/compat.ndjson.gz", "rt", encoding="utf-8") as lines:
+            of_bos = {page["client_id"]: page["body"] for page in map(json.loads, lines) if page["status"] == 200}
+
+        def page_of(client):
+            return json.loads(query.request("GET", f"/client/beneficiaries?client_id={client}&page=1&page_size=50")[2])
+
+        self.assert_eventually(lambda: {client: page_of(client) for client in of_bos}, of_bos)
+        self.assert_eventually(lambda: status(gateway)["instances"][0]["counters"]["records"], facts["unread_records"])
+        self.assertEqual([one.stop() for one in (gateway, command, query)], [0, 0, 0])
 
 
 if __name__ == "__main__":

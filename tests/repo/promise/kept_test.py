@@ -109,6 +109,9 @@ class KilledServiceTest(DirectoryTest):
     def test_release_4(self):
         self.assert_keeps_responses_outcomes_and_input_positions("0.4.0/embedded")
 
+    def test_release_5(self):
+        self.assert_keeps_responses_outcomes_and_input_positions("0.5.0/embedded")
+
 
 class BackupTest(DirectoryTest):
     def daybook(self, *arguments):

@@ -26,7 +26,7 @@ class TransfersTest(kept.KeptTest):
                                                  f"--outcome_retention={kept.OUTCOME_RETENTION}", *flags))
         recorded = kept.lines_of(f"{name}/answers.ndjson.gz")
         for then in recorded:  # the accounts' read model has a new version, which If-Match ignores
-            if then["request"].startswith("/accounts/") and then["etag"]:
+            if then["request"].startswith("/accounts/") and then["etag"] and ".v2" not in then["etag"]:
                 then["etag"] = then["etag"][:-1] + '.v2"'
         self.assert_answers(self.service, recorded, at_least=answers)
 
@@ -57,18 +57,46 @@ class TransfersTest(kept.KeptTest):
                                north=90000, east=15000, south=-105000, west=0)
         self.assertEqual(others, set(), data_fault("a call that had been made was repeated"))
 
-    def test_an_outbox_of_release_4_finds_its_recent_work_in_the_log(self):
-        self.start("0.4.0/transfers", 4, "--atomic_transfers")
+    def assert_an_outbox_finds_its_recent_work_in_the_log(self, release):
+        self.start(f"{release}/transfers", 4, "--atomic_transfers")
         # After a crash, an outbox may repeat its recent calls.
         self.complete(OWED_BY_OUTBOX, ("reserved", "request-pending"), north=60000, south=-60000)
 
-    def test_the_stored_timers_and_calls_of_release_4_take_effect(self):
-        self.start("0.4.0/outbox", 4, "--atomic_transfers")
+    def assert_stored_timers_and_calls_take_effect(self, release):
+        self.start(f"{release}/outbox", 4, "--atomic_transfers")
         self.assert_eventually(lambda: self.get(self.service, f"/ledger/{self.ids['expires']}")["code"],
                                "TRANSFER_EXPIRED")
         others = self.complete(OWED_BY_OUTBOX, ("reserved", "request-pending"), north=60000, south=-60000)
         self.assertEqual({call for call in others if call[0] != "expires"}, set(),
                          data_fault("the outbox has lost its position"))
+
+    def test_an_outbox_of_release_4_finds_its_recent_work_in_the_log(self):
+        self.assert_an_outbox_finds_its_recent_work_in_the_log("0.4.0")
+
+    def test_an_outbox_of_release_5_finds_its_recent_work_in_the_log(self):
+        self.assert_an_outbox_finds_its_recent_work_in_the_log("0.5.0")
+
+    def test_the_stored_timers_and_calls_of_release_4_take_effect(self):
+        self.assert_stored_timers_and_calls_take_effect("0.4.0")
+
+    def test_the_stored_timers_and_calls_of_release_5_take_effect(self):
+        self.assert_stored_timers_and_calls_take_effect("0.5.0")
+
+    def test_the_shares_of_release_5_book_their_transfers_and_give_their_slices_back(self):
+        self.start("0.5.0/shares", 18, "--atomic_transfers", "--partitions=4")
+        north = self.get(self.service, "/accounts/north.EUR")
+        lower = json.dumps({"net_debit_cap": "24.00", "endpoint": north["opened"]["endpoint"]})
+        status, headers, body = self.service.request("PUT", "/accounts/north.EUR", {}, lower)
+        self.assertEqual(status, 202, body)
+        token = {"Consistency-Token": headers["Consistency-Token"]}
+        self.assert_eventually(
+            lambda: self.get(self.service, "/accounts/north.EUR", token)["shares"]["is_change_pending"], False)
+        self.assertEqual(sum(self.get(self.service, "/accounts/north.EUR")["shares"]["bounds"]),
+                         north["position"] - 15000,  # the account itself booked the first transfer
+                         data_fault("the shares report other positions"))
+        reserved = [name for name in self.ids if name.startswith("reserved")]
+        others = self.complete(set(), reserved, north=240000, south=-240000)
+        self.assertEqual(others, set(), data_fault("a call that had been made was repeated"))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 """Writes the files of a folder in kept/."""
 
+import contextlib
 import gzip
 import json
 import pathlib
@@ -8,7 +9,9 @@ import subprocess
 import sys
 import tarfile
 
+from stack.kafka import Broker, Options
 from stack.postgres import BINARIES
+from tests.repo.promise import kept
 
 
 def arguments(*programs):
@@ -18,6 +21,19 @@ def arguments(*programs):
     paths = [pathlib.Path(argument).resolve() for argument in sys.argv[1:]]
     paths[0].mkdir(parents=True, exist_ok=True)
     return paths
+
+
+@contextlib.contextmanager
+def broker(folder):
+    """Runs a broker. Afterwards, its folder holds only its data."""
+    kafka = Broker(folder, Options(extra=kept.BROKER_RETENTION))
+    try:
+        yield kafka.start()
+    finally:
+        kafka.stop()
+    for file in folder.iterdir():
+        if file.is_file():
+            file.unlink()
 
 
 def pack(target, *folders):

@@ -4,8 +4,6 @@ import pathlib
 import tarfile
 import tempfile
 
-from stack.kafka import Broker, Options
-from tests.repo.promise import kept
 from tests.repo.promise.recorders import files
 from tests.system.service import Service
 
@@ -13,15 +11,11 @@ from tests.system.service import Service
 def record(work, out, program):
     with tarfile.open(out.parent / "cluster/kafka.tar.xz") as archive:
         archive.extractall(work)
-    (work / "kafka/ports.json").unlink()
-    broker = Broker(work / "kafka", Options(extra=kept.BROKER_RETENTION)).start()
-    try:
+    with files.broker(work / "kafka") as broker:
         # A clean stop stores the read models. The second run is killed.
         for end in (Service.stop, Service.kill):
             with Service(program, work / "data", "--queries_only", f"--kafka_brokers={broker.bootstrap}") as service:
                 end(service)
-    finally:
-        broker.stop(clean=False)
     files.pack(out / "data.tar.xz", work / "data")
 
 

@@ -75,21 +75,36 @@ Settings AllSettings() {
   return settings;
 }
 
+struct RemovedSetting {
+  std::string_view name;
+  std::string_view step;
+};
+
+constexpr RemovedSetting kRemovedSettings[] = {
+    {"edition", "The strict access rules always apply. Check them with --print_access, and remove the setting"},
+    {"end_event_streams", "Make clients that read server-sent events to their end send wait=0, and remove the setting"},
+};
+
+// For a name that is not a setting of this program.
+absl::Status CheckNotRemoved(std::string_view place, std::string_view name) {
+  for (const RemovedSetting& removed : kRemovedSettings) {
+    if (removed.name != name) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat(ToAbsl(place), ": the setting \"", ToAbsl(name), "\" was removed. ", ToAbsl(removed.step)));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Unknown(std::string_view place, std::string_view name) {
+  DAYBOOK_RETURN_IF_ERROR(CheckNotRemoved(place, name));
+  if (name.starts_with("no")) DAYBOOK_RETURN_IF_ERROR(CheckNotRemoved(place, name.substr(2)));
   return absl::InvalidArgumentError(
       absl::StrCat(ToAbsl(place), ": unknown setting \"", ToAbsl(name), "\"; --help lists them"));
 }
 
-// A program has these only if it links code that reads them. In release 0.3.0, linking any part of their module was
-// enough, so the command lines of other programs may name them too.
-bool IsOptionalSetting(std::string_view name) {
-  const auto optional = {"log_level", "trace_endpoint", "trace_share", "outbound_proxy"};
-  return std::ranges::any_of(optional, [name](const char* one) { return SettingName(one) == name; });
-}
-
 bool IsBool(const Settings& settings, std::string_view name) {
   const auto it = settings.find(name);
-  return it != settings.end() ? it->second.flag->IsOfType<bool>() : name == SettingName("outbound_proxy");
+  return it != settings.end() && it->second.flag->IsOfType<bool>();
 }
 
 struct CommandLine {
@@ -130,7 +145,7 @@ absl::StatusOr<CommandLine> ReadCommandLine(int argc, char** argv, const Setting
       name = name.substr(2);
       value = "false";
     }
-    if (name != "config" && !settings.contains(name) && !IsOptionalSetting(name)) return Unknown(kPlace, name);
+    if (name != "config" && !settings.contains(name)) return Unknown(kPlace, name);
     if (!value && i + 1 == argc) {
       return absl::InvalidArgumentError(absl::StrCat(kPlace, ": --", name, " needs a value"));
     }
@@ -152,26 +167,49 @@ void WarnOfUnknown(std::vector<std::string> variables) {
       {{"variables", absl::StrJoin(variables, " ")}});
 }
 
-std::vector<Given> ReadEnvironment(const ConfigOptions& options, const Settings& settings,
-                                   std::optional<std::string>& config_file) {
+// "data_dir" for GATEWAY_DATA_DIR and the prefix GATEWAY; nullopt if the variable has another prefix.
+std::optional<std::string> NameAfter(const std::string& prefix, const std::string& variable) {
+  if (prefix.empty() || !variable.starts_with(prefix + "_")) return std::nullopt;
+  return absl::AsciiStrToLower(variable.substr(prefix.size() + 1));
+}
+
+// For a variable that is not a setting of this program.
+absl::Status CheckHasNoFormerPrefix(const ConfigOptions& options, const Settings& settings, const std::string& variable,
+                                    const std::string& place) {
+  for (const std::string& prefix : options.former_env_prefixes) {
+    const std::optional<std::string> name = NameAfter(prefix, variable);
+    if (!name) continue;
+    const std::string setting = settings.contains(*name) ? *name : SettingName(*name);
+    if (setting == "config" || settings.contains(setting)) {
+      return absl::InvalidArgumentError(absl::StrCat(place, ": the prefix ", prefix,
+                                                     "_ is no longer read. Rename the variable to ", options.env_prefix,
+                                                     "_", absl::AsciiStrToUpper(setting)));
+    }
+    DAYBOOK_RETURN_IF_ERROR(CheckNotRemoved(place, *name));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<Given>> ReadEnvironment(const ConfigOptions& options, const Settings& settings,
+                                                   std::optional<std::string>& config_file) {
   std::vector<Given> given;
   std::vector<std::string> unknown;
   if (options.env_prefix.empty()) return given;
-  const std::string prefix = options.env_prefix + "_";
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string_view text = *entry;
     const std::size_t equals = text.find('=');
-    if (!text.starts_with(prefix) || equals == std::string_view::npos) continue;
+    if (equals == std::string_view::npos) continue;
     const std::string variable(text.substr(0, equals));
-    std::string name = absl::AsciiStrToLower(variable.substr(prefix.size()));
+    const std::optional<std::string> name = NameAfter(options.env_prefix, variable);
     const std::string place = "environment variable " + variable;
     if (name == "config") {
       config_file = std::string(text.substr(equals + 1));
-      continue;
-    }
-    if (settings.contains(name)) {
-      given.push_back({std::move(name), std::string(text.substr(equals + 1)), place});
+    } else if (name && settings.contains(*name)) {
+      given.push_back({*name, std::string(text.substr(equals + 1)), place});
     } else {
+      DAYBOOK_RETURN_IF_ERROR(CheckHasNoFormerPrefix(options, settings, variable, place));
+      if (!name) continue;
+      DAYBOOK_RETURN_IF_ERROR(CheckNotRemoved(place, *name));
       unknown.push_back(variable);
     }
   }
@@ -204,11 +242,7 @@ std::string WithoutBlanksAroundCommas(const std::string& list) {
 
 absl::Status Apply(const std::vector<Given>& given, const Settings& settings) {
   for (const auto& [name, value, place] : given) {
-    if (!settings.contains(name)) {
-      if (!IsOptionalSetting(name)) return Unknown(place, name);
-      Log(LogLevel::kWarning, "this setting has no effect in this program", {{"setting", name}, {"from", place}});
-      continue;
-    }
+    if (!settings.contains(name)) return Unknown(place, name);
     absl::CommandLineFlag& flag = *settings.at(name).flag;
     std::string why;
     if (!flag.ParseFrom(flag.IsOfType<std::vector<std::string>>() ? WithoutBlanksAroundCommas(value) : value, &why)) {
@@ -347,7 +381,7 @@ absl::StatusOr<std::vector<std::string>> ParseConfig(int argc, char** argv, cons
   if (line.wants == CommandLine::Wants::kHelp) PrintAndExit(ConfigHelp(options));
   if (line.wants == CommandLine::Wants::kVersion) PrintAndExit(options.program + " " + options.version + "\n");
   std::optional<std::string> config_file;
-  const std::vector<Given> from_environment = ReadEnvironment(options, settings, config_file);
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Given> from_environment, ReadEnvironment(options, settings, config_file));
   if (line.config_file) config_file = line.config_file;
   std::vector<Given> given;
   if (config_file) {

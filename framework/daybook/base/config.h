@@ -47,6 +47,9 @@ struct ConfigOptions {
   // Defaults of this program for settings that a library defines, by the library's names: {"http_address",
   // "127.0.0.1:80"}.
   std::map<std::string, std::string> defaults;
+  // Prefixes that this program no longer reads: {"GATEWAY"}. A variable with one of them is an error if it names a
+  // setting, because the program would otherwise run with the default. Others, such as GATEWAY_PORT, are ignored.
+  std::vector<std::string> former_env_prefixes = {};
 };
 
 // The usual env_prefix of a program: "ORDER_DESK" for "order-desk".
@@ -65,7 +68,8 @@ std::string EnvPrefixOf(std::string_view program);
 // Errors: kInvalidArgument for an unknown name on the command line or in the file, and for a bad value, with its place
 // ("FILE:LINE", "environment variable X", "command line"), also if a stronger source overrides it; kNotFound and
 // kPermissionDenied for the file. After an error the settings are unspecified. A variable that starts with PREFIX_ and
-// is not a setting is ignored with a warning: it may be another program's, or a container platform's.
+// is not a setting is ignored with a warning: it may be another program's, or a container platform's. A setting that
+// the framework has removed is an error in all three places, and the message says what to do instead.
 //
 // Thread safety: once, before other threads read settings.
 absl::StatusOr<std::vector<std::string>> ParseConfig(int argc, char** argv, const ConfigOptions& options);

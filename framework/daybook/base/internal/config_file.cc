@@ -24,19 +24,13 @@ bool PathExists(std::string_view path) {
   return std::filesystem::exists(path, ignored);
 }
 
-// Releases up to 0.2.0 had neither quotes nor trailing comments, so a service may keep its data under the literal name.
-absl::StatusOr<std::string_view> ChoosePath(std::string_view literal, std::string_view parsed,
-                                            const std::string& place) {
-  if (literal == parsed || !PathExists(literal)) return parsed;
-  if (PathExists(parsed)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(place, ": both [", ToAbsl(parsed), "] and [", ToAbsl(literal),
-                     "] exist, and the line could mean either. Check which one has your data, and write its name "
-                     "alone on the line, or rename the other"));
-  }
-  Log(LogLevel::kWarning, "the quotes or comment are part of an existing path; rename the path, or put it in quotes",
-      {{"setting", place}, {"path", std::string(literal)}});
-  return literal;
+// A service whose data is under a name with the quotes or the comment would otherwise start without it.
+absl::Status CheckIsNoPath(std::string_view literal, const std::string& place) {
+  if (!PathExists(literal)) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat(place, ": the path [", ToAbsl(literal),
+                   "] exists, but quotes and comments are not part of a value. Rename that path, or put its whole name "
+                   "in quotes if it has your data"));
 }
 
 // `text` is what follows the '=', without surrounding blanks.
@@ -50,14 +44,17 @@ absl::StatusOr<std::string_view> ParseValue(std::string_view name, std::string_v
     }
     return text;
   }
-  if (!quoted && name.ends_with("_dir") && value.empty() && !text.empty() && !PathExists(text)) {
+  if (value != text && (name.ends_with("_dir") || name.ends_with("_file"))) {
+    DAYBOOK_RETURN_IF_ERROR(CheckIsNoPath(text, place));
+  }
+  if (!quoted && name.ends_with("_dir") && value.empty() && !text.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(place, ": ", ToAbsl(name), ": expected a path before the comment"));
   }
-  if (!quoted && StartsWithQuote(text) && !PathExists(text)) {
+  if (!quoted && StartsWithQuote(text)) {
     return absl::InvalidArgumentError(
         absl::StrCat(place, ": ", ToAbsl(name), ": expected a closing quote at the end of the value"));
   }
-  return name.ends_with("_dir") || name.ends_with("_file") ? ChoosePath(text, value, place) : value;
+  return value;
 }
 
 // Whether `path` is an existing path followed by stray text, such as `/srv/a;old`, `/srv/a/# fast` or a thin space.

@@ -111,14 +111,44 @@ TEST_F(ConfigTest, UnknownNamesAreErrorsThatSayWhere) {
   EXPECT_THAT(Error({"--config=" + file}), HasSubstr(file + ":2: unknown setting \"nosuch\""));
 }
 
-TEST_F(ConfigTest, FrameworkSettingsThatAreNotLinkedAreIgnoredWithAWarning) {
-  ::testing::internal::CaptureStderr();
-  const auto rest =
-      Parse({"--outbound_proxy", "file", "--log_level", "debug", "--config=" + File("trace_share = 1\n")});
-  const std::string log = ::testing::internal::GetCapturedStderr();
-  ASSERT_TRUE(rest.ok()) << rest.status();
-  EXPECT_EQ(*rest, std::vector<std::string>{"file"});
-  for (const char* const name : {"outbound_proxy", "log_level", "trace_share"}) EXPECT_THAT(log, HasSubstr(name));
+TEST_F(ConfigTest, AFrameworkSettingThatIsNotLinkedIsUnknown) {
+  EXPECT_THAT(Error({"--trace_share=1"}), HasSubstr("unknown setting \"trace_share\""));
+}
+
+TEST_F(ConfigTest, ARemovedSettingIsRefusedInEveryFormWithItsStep) {
+  const auto edition = HasSubstr("the setting \"edition\" was removed. The strict access rules always apply");
+  EXPECT_THAT(Error({"--edition=2027"}), edition);
+  EXPECT_THAT(Error({"--edition", "2027"}), edition);
+  EXPECT_THAT(Error({"--config=" + File("edition = 0\n")}), edition);
+  for (const char* flag : {"--end_event_streams", "--noend_event_streams", "--end_event_streams=false"}) {
+    EXPECT_THAT(Error({flag}), HasSubstr("send wait=0")) << flag;
+  }
+  SetEnv("CONFTEST_EDITION", "2027");
+  EXPECT_THAT(Error({}), ::testing::AllOf(HasSubstr("environment variable CONFTEST_EDITION"), edition));
+}
+
+TEST_F(ConfigTest, AVariableWithAFormerPrefixIsRefusedIfItNamesASetting) {
+  options_.former_env_prefixes = {"FORMER", "CONFTEST_OLD"};
+  options_.renamed = {{"test_count", "orders"}};
+  const std::map<std::string, std::string> steps = {
+      {"FORMER_TEST_DELAY", "to CONFTEST_TEST_DELAY"}, {"CONFTEST_OLD_TEST_DELAY", "to CONFTEST_TEST_DELAY"},
+      {"FORMER_CONFIG", "to CONFTEST_CONFIG"},         {"FORMER_ORDERS", "to CONFTEST_ORDERS"},
+      {"FORMER_TEST_COUNT", "to CONFTEST_ORDERS"},     {"FORMER_EDITION", "remove the setting"}};
+  for (const auto& [variable, step] : steps) {
+    SetEnv(variable, "1");
+    EXPECT_THAT(Error({}), ::testing::AllOf(HasSubstr("environment variable " + variable), EndsWith(step)));
+    unsetenv(variable.c_str());
+  }
+}
+
+TEST_F(ConfigTest, OtherVariablesWithAFormerPrefixAreNotRefused) {
+  options_.former_env_prefixes = {"FORMER", "CONFTEST_TEST"};
+  options_.renamed = {{"test_delay", "count"}};
+  SetEnv("FORMER_PORT", "tcp://10.0.0.1:8080");
+  SetEnv("FORMER_SERVICE_HOST", "10.0.0.1");
+  SetEnv("CONFTEST_TEST_COUNT", "2");  // also "count" with a former prefix
+  EXPECT_EQ(Error({}), "");
+  EXPECT_EQ(FlagValue(FLAGS_test_count), 2);
 }
 
 // Kubernetes sets the first four for a Service called "conftest"; the others are a typing error and another program's.

@@ -92,13 +92,14 @@ TEST_F(TextFilesTest, BlanksAroundTheItemsOfAListAreIgnored) {
   EXPECT_THAT(FlagValue(FLAGS_text_list), ElementsAre("a:1", "b:2", "c:3"));
 }
 
-TEST_F(TextFilesTest, ADirectoryThatAnEarlierReleaseCreatedUnderTheLiteralNameIsStillUsed) {
+TEST_F(TextFilesTest, ALineThatNamesAnExistingPathOnlyWithItsCommentIsRefused) {
   const std::string parsed = directory_.path() + "/data";
   const std::string literal = parsed + "  # fast disk";
+  const auto refused = AllOf(HasSubstr(path_ + ":1: the path [" + literal + "] exists"), HasSubstr("Rename that path"));
   std::filesystem::create_directory(literal);
-  EXPECT_EQ(Directory(literal), literal);
+  EXPECT_THAT(ParseFile("text_dir = " + literal), refused);
   std::filesystem::create_directory(parsed);
-  EXPECT_THAT(ParseFile("text_dir = " + literal), AllOf(HasSubstr(path_ + ":1: both"), HasSubstr(literal)));
+  EXPECT_THAT(ParseFile("text_dir = " + literal), refused);
   EXPECT_EQ(Directory("\"" + literal + "\""), literal);
 }
 

@@ -1,6 +1,7 @@
-"""A rolling upgrade of three `accounts` instances from an earlier release fails no request, and loses nothing.
+"""A rolling upgrade of three `accounts` instances from the previous release fails no request, and loses nothing.
 
-The load balancer and the rollout know only the readiness probe. Callers never retry.
+The load balancer and the rollout know only the readiness probe. Callers never retry. Each mix of old and new
+instances serves writes, with full replicas and with --copies=2.
 """
 
 import argparse
@@ -118,6 +119,7 @@ def upgrade(instances: list[Instance], options: argparse.Namespace, cleanup: con
         assert one.child.wait(60) == 0, "the instance stops cleanly"
         one.start(options.build, cleanup)
         wait_for(lambda one=one: one.is_routed, f"{one.name} passes the probe")
+        traffic.wait_for_writes()
     traffic.wait_until_settled()
     traffic.wait_for_writes()
     traffic.done.set()
@@ -132,7 +134,7 @@ def upgrade(instances: list[Instance], options: argparse.Namespace, cleanup: con
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=pathlib.Path, help="the build directory of this release")
-    parser.add_argument("--old_build", type=pathlib.Path, required=True, help="that of release 0.4.0 or later")
+    parser.add_argument("--old_build", type=pathlib.Path, required=True, help="that of the previous release")
     parser.add_argument("--seed", type=int, default=0, help="chooses the order of the instances")
     options = parser.parse_args()
     for build in (options.build, options.old_build):

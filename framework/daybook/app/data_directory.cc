@@ -92,10 +92,6 @@ absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const s
   return directory;
 }
 
-std::string EventLogIn(const std::string& data_dir) {
-  return EventLogsIn(data_dir, 1).value_or(DataLayout::ForNew(1).logs).front();
-}
-
 bool HasLog(const DataDirectory& directory, const std::string& log) {
   return store::internal::HasStore(fs::path(directory.path) / log);
 }

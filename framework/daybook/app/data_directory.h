@@ -35,10 +35,7 @@ absl::Status CheckIsNoBackup(const std::string& path);
 absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const std::vector<std::string>& stores,
                                                 NewDirectory if_new);
 
-// Where in a data directory the log of its only partition is: "events/0", or "events" if an older service made it.
-std::string EventLogIn(const std::string& data_dir);
-
-// The same of several partitions: "events/0-of-4" to "events/3-of-4". Earlier releases do not take them for theirs.
+// Where in a data directory the logs are: "events/0", or "events/0-of-4" to "events/3-of-4".
 // kFailedPrecondition: the directory has data of another number of partitions; the message says what to do.
 absl::StatusOr<std::vector<std::string>> EventLogsIn(const std::string& data_dir, std::size_t partitions);
 // Whether the log at this place, relative to the directory, has been created.

@@ -206,7 +206,6 @@ absl::StatusOr<VerifyReport> OpenAndVerify(const App& app, const std::string& da
     store::RocksEventStoreOptions options;
     options.path = absl::StrCat(data_dir, "/", folder);
     options.partition = PartitionId(static_cast<std::uint32_t>(logs.size()));
-    options.format = 1;  // whatever the directory has, it keeps
     std::error_code error;
     if (std::filesystem::exists(options.path, error) || error) {
       DAYBOOK_ASSIGN_OR_RETURN(events.emplace_back(), store::OpenRocksEventStore(options));

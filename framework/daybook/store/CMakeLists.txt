@@ -27,7 +27,7 @@ daybook_module(rocks
           rocks/internal/memtable.cc rocks/internal/purge.cc
           rocks/internal/directory_loader.cc rocks/internal/stream_directory.cc
           rocks/internal/first_damage.cc rocks/internal/scrub.cc rocks/internal/written_logs.cc
-          rocks/internal/table_footers.cc rocks/internal/row_cache.cc
+          rocks/internal/table_footers.cc rocks/internal/row_cache.cc rocks/internal/log_folder.cc
   HOT rocks/internal/format.cc
   PUBLIC daybook::store
   PRIVATE ${daybook_rocksdb} absl::cleanup absl::flat_hash_map absl::inlined_vector absl::synchronization)
@@ -46,37 +46,28 @@ if(DAYBOOK_BUILD_TESTS)
   string(CONCAT rocks_store_slow "Format2Test.ACrash*:IndexRepairTest.*:IngestCrashTest.*:KeptDirectoryTest.*:"
                                  "RocksCrashTest.*:RocksFaultsTest.*:SmallFilesTest.*:*.ExpectedRevisionsHold*:"
                                  "ScrubTest.*:LogRewrite*:*.APowerCut*:SpareLogsTest.AnEventStore*")
-  # These run on both formats of the event store.
+  # The tests of faults sample their crashes, unless DAYBOOK_EVERY_CRASH is defined.
   daybook_shared_tests(rocks_event_store_tests
     SOURCES rocks/tests/checkpoint_test.cc rocks/tests/rocks_crash_test.cc rocks/tests/rocks_event_store_test.cc
             rocks/tests/rocks_faults_test.cc rocks/tests/stream_directory_test.cc rocks/tests/verification_test.cc
+            rocks/tests/format2_test.cc rocks/tests/index_repair_test.cc rocks/tests/ingest_crash_test.cc
+            rocks/tests/kept_directory_test.cc rocks/tests/spare_logs_test.cc rocks/tests/log_rewrite_test.cc
+            rocks/tests/scrub_test.cc
     DEPS ${rocks_store_deps})
-  set(format1_sources rocks/tests/every_crash.cc rocks/tests/tested_format_1.cc)
-  set(format2_sources rocks/tests/every_crash.cc rocks/tests/tested_format_2.cc rocks/tests/format2_test.cc
-      rocks/tests/index_repair_test.cc rocks/tests/ingest_crash_test.cc rocks/tests/kept_directory_test.cc
-      rocks/tests/spare_logs_test.cc rocks/tests/log_rewrite_test.cc rocks/tests/scrub_test.cc)
+  target_compile_definitions(rocks_event_store_tests PRIVATE
+    DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept"
+    DAYBOOK_STORE_TEST_DATA="${CMAKE_CURRENT_SOURCE_DIR}/rocks/tests/data")
   daybook_test(rocks_store_test
     SOURCES rocks/tests/crc32c_test.cc rocks/tests/fault_file_system_test.cc rocks/tests/format_test.cc
             rocks/tests/log_file_test.cc rocks/tests/memory_index_test.cc rocks/tests/read_ahead_test.cc
             rocks/tests/log_bypass_test.cc rocks/tests/rocks_key_value_test.cc rocks/tests/row_cache_test.cc
-            tests/commit_buffer_test.cc ${format1_sources}
+            tests/commit_buffer_test.cc rocks/tests/every_crash.cc
     SHARED rocks_event_store_tests SLOW ${rocks_store_slow})
-  daybook_test(rocks_store_format2_test SOURCES ${format2_sources} PREFIX format2.
-    SHARED rocks_event_store_tests SLOW ${rocks_store_slow})
-  set(kept_dir DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept")
-  target_compile_definitions(rocks_store_format2_test PRIVATE ${kept_dir})
 
-  # These take minutes, so CTest does not know them: ./dev test --long store.
-  add_executable(rocks_store_every_crash_test EXCLUDE_FROM_ALL ${format1_sources})
-  add_executable(rocks_store_format2_every_crash_test EXCLUDE_FROM_ALL ${format2_sources})
-  foreach(target rocks_store_every_crash_test rocks_store_format2_every_crash_test)
-    target_link_libraries(${target} PRIVATE rocks_event_store_tests)
-    daybook_test_code(${target})
-  endforeach()
-  add_executable(rocks_store_big_test EXCLUDE_FROM_ALL rocks/tests/big_directory_test.cc rocks/tests/every_crash.cc
-    rocks/tests/tested_format_2.cc)
-  foreach(target rocks_store_every_crash_test rocks_store_format2_every_crash_test rocks_store_big_test)
-    target_compile_definitions(${target} PRIVATE ${kept_dir} DAYBOOK_EVERY_CRASH)
-    target_link_libraries(${target} PRIVATE daybook_warnings ${rocks_store_deps} GTest::gmock GTest::gtest_main)
-  endforeach()
+  # This takes minutes, so CTest does not know it: ./dev test --long store.
+  add_executable(rocks_store_every_crash_test EXCLUDE_FROM_ALL rocks/tests/every_crash.cc)
+  daybook_test_code(rocks_store_every_crash_test)
+  target_compile_definitions(rocks_store_every_crash_test PRIVATE DAYBOOK_EVERY_CRASH)
+  target_link_libraries(rocks_store_every_crash_test PRIVATE rocks_event_store_tests daybook_warnings
+    ${rocks_store_deps} GTest::gmock GTest::gtest_main)
 endif()

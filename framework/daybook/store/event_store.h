@@ -260,7 +260,7 @@ class EventStore {
   // tag stays the last one. Durable when it returns. Precondition: nothing is appended meanwhile. Errors as CheckTags.
   virtual absl::Status AddTags(const TagPositions& tags);
   // OK if events can have tags. If not, an append of such events is refused with the same error, which says what to do:
-  // kUnimplemented for a store that knows no tags, kFailedPrecondition for one on disk in an older format.
+  // kUnimplemented for a store that knows no tags.
   virtual absl::Status CheckTags() const;
 
   // The last position that is durable, and so visible.

@@ -22,7 +22,7 @@ add_custom_command(
 add_library(daybook_tool_parts STATIC
   ${template_source} admin_client.cc admin_client.h arguments.cc arguments.h backup.cc backup.h backup_command.cc
   backup_command.h backup_list.cc backup_list.h cmake_option.cc cmake_option.h data_source.cc data_source.h
-  dead_letters_command.cc dead_letters_command.h downgrade_command.cc downgrade_command.h event_follower.cc
+  dead_letters_command.cc dead_letters_command.h event_follower.cc
   event_follower.h event_selection.cc event_selection.h events_command.cc events_command.h files.cc files.h
   inspect_command.cc inspect_command.h message_reader.cc message_reader.h
   models_command.cc models_command.h new_command.cc new_command.h new_project.cc new_project.h owner.cc owner.h
@@ -57,7 +57,7 @@ endif()
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(tool_test
-    SOURCES tests/backup_command_test.cc tests/cmake_option_test.cc tests/downgrade_command_test.cc
+    SOURCES tests/backup_command_test.cc tests/cmake_option_test.cc
             tests/earlier_release_test.cc tests/events_command_test.cc tests/missing_logs_test.cc
             tests/models_command_test.cc tests/new_command_test.cc tests/project_names_test.cc
             tests/backup_history_test.cc tests/build_environment_test.cc tests/source_check_test.cc

@@ -5,7 +5,6 @@
 #include "daybook/tool/backup_command.h"
 #include "daybook/tool/console_command.h"
 #include "daybook/tool/dead_letters_command.h"
-#include "daybook/tool/downgrade_command.h"
 #include "daybook/tool/erasures_command.h"
 #include "daybook/tool/events_command.h"
 #include "daybook/tool/inspect_command.h"
@@ -25,8 +24,7 @@ int main(int argc, char** argv) {
       daybook::tool::StateCommand(),       daybook::tool::ModelsCommand(),       daybook::tool::SagasCommand(),
       daybook::tool::DeadLettersCommand(), daybook::tool::PruneMissingCommand(), daybook::tool::BackupCommand(),
       daybook::tool::RestoreCommand(),     daybook::tool::PromoteCommand(),      daybook::tool::VerifyCommand(),
-      daybook::tool::DowngradeCommand(),   daybook::tool::ResyncCommand(),       daybook::tool::ErasuresCommand(),
-      daybook::tool::ConsoleCommand()};
+      daybook::tool::ResyncCommand(),      daybook::tool::ErasuresCommand(),     daybook::tool::ConsoleCommand()};
   daybook::SetLogLevel(daybook::LogLevel::kError);  // each command reports what it has found
   return daybook::tool::RunSubcommand(subcommands, {argv + 1, argv + argc}, std::cout, std::cerr);
 }

@@ -39,7 +39,7 @@ def refuses(text: str) -> Answer:
 
 
 LOST = refuses("Restore a backup")
-WITHOUT_JSON = {"new", "console", "downgrade", "promote"}
+WITHOUT_JSON = {"new", "console", "promote"}
 
 ROWS = [
     Row("new {new}/my-service", *[works("my-service")] * 4),
@@ -70,7 +70,6 @@ ROWS = [
     Row("restore {out}/backups {new}", works("is restored"), works("is restored"),
         refuses("daybook backup has written to"), works("is restored")),
     Row("verify {data}", works("sound"), works("sound"), LOST, works("sound")),
-    Row("downgrade {data}", works("has format 1"), refuses("Stop the service"), LOST, refuses("Stop the service")),
     Row("promote {data}", works("were moved to"), refuses("Stop the service"), LOST, refuses("Stop the service")),
 ]
 

@@ -98,6 +98,24 @@ TEST_P(HistoryTest, RestartsAndUpgradesKeepTheOriginalTimeline) {
   EXPECT_EQ(Change().tag, "\"3\"");
 }
 
+TEST(LogFolderTest, ALogDirectlyInEventsIsMovedAndContinued) {
+  const testing::TemporaryDirectory directory;
+  const fs::path data = directory.path();
+  const auto send = [&](const std::string& id) {
+    const auto engine = MakeParcelApp().Open({.data_dir = data}).value();
+    pb::Send command;
+    command.set_to("Riga");
+    return engine->executor<ParcelAggregate>().ExecuteAndWait(id, command, {}).value().position;
+  };
+  const Position first = send("1");
+  fs::rename(data / "events/0", data / "log");
+  fs::remove(data / "events");
+  fs::rename(data / "log", data / "events");
+  EXPECT_GT(send("2"), first);
+  EXPECT_TRUE(fs::exists(data / "events/0/CURRENT"));
+  EXPECT_FALSE(fs::exists(data / "events/CURRENT"));
+}
+
 TEST_P(HistoryTest, EachRestoreRefusesTheReferencesToWhatItLost) {
   Start();
   const Seen kept = Change();

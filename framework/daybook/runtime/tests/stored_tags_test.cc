@@ -27,13 +27,12 @@ struct Other : Named {
 
 class TagReleasesTest : public ::testing::Test {
  protected:
-  void SetUp() override { OpenStore("log", 2); }
+  void SetUp() override { OpenStore("log"); }
 
-  void OpenStore(const std::string& folder, int format) {
+  void OpenStore(const std::string& folder) {
     store_.reset();
     store::RocksEventStoreOptions options;
     options.path = directory_.path() + "/" + folder;
-    options.format = static_cast<decltype(options.format)>(format);
     auto opened = store::OpenRocksEventStore(options);
     ASSERT_TRUE(opened.ok()) << opened.status();
     store_ = *std::move(opened);
@@ -143,18 +142,6 @@ TEST_F(TagReleasesTest, AWriterThatClaimsNoEpochIsFenced) {
   EXPECT_EQ(store_->Append(batch).status().code(), absl::StatusCode::kFailedPrecondition);
 }
 
-TEST_F(TagReleasesTest, EventsThatWereWrittenInFormat1AreTagged) {
-  Start({all_});
-  store_.reset();
-  ASSERT_TRUE(store::ChangeToFormat1({.path = directory_.path() + "/log"}).ok());
-  OpenStore("log", 1);
-  Start({});
-  Execute<Unnamed>("1", Deposit(0, "ada"));
-  OpenStore("log", 2);
-  Start({all_});
-  EXPECT_EQ(Tagged("ada"), Position(1));
-}
-
 TEST_F(TagReleasesTest, ABackupFromBeforeTheEventsWereTaggedIsTaggedAgain) {
   Start({all_});
   Start({});
@@ -162,7 +149,7 @@ TEST_F(TagReleasesTest, ABackupFromBeforeTheEventsWereTaggedIsTaggedAgain) {
   const auto backup = store::MakeCheckpoint({{.folder = "log", .events = store_.get()}}, directory_.path() + "/backup");
   ASSERT_TRUE(backup.ok()) << backup.status();
   Start({all_});
-  OpenStore("backup/log", 2);
+  OpenStore("backup/log");
   EXPECT_EQ(Start({all_}), 1);
   EXPECT_EQ(Tagged("ada"), Position(1));
 }

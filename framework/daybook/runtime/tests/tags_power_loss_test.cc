@@ -30,7 +30,7 @@ class TagsPowerLossTest : public ::testing::Test {
   void TearDown() override { Close(); }
 
   void Open() {
-    auto store = store::OpenRocksEventStoreOn(faults_.file_system(), {.path = directory_.path() + "/0", .format = 2});
+    auto store = store::OpenRocksEventStoreOn(faults_.file_system(), {.path = directory_.path() + "/0"});
     ASSERT_TRUE(store.ok()) << store.status();
     store_ = *std::move(store);
     PartitionOptions options;

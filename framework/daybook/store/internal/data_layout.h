@@ -25,7 +25,8 @@ inline constexpr char kQuerySourceFile[] = "query-source";
 inline constexpr char kBackupList[] = "backup.json";                  // see docs/internals/formats/backup.md
 inline constexpr char kRepositoryFile[] = "daybook-repository.json";  // marks a backup repository
 
-// Where the logs are: in "events/0", in "events/0-of-4" to "events/3-of-4", or in "events" of an earlier release.
+// Where the logs are: in "events/0", or in "events/0-of-4" to "events/3-of-4". An old backup may have its log in
+// "events", and so may a directory until a service starts on it (log_folder.h).
 struct DataLayout {
   static DataLayout Read(const std::filesystem::path& directory);
   static DataLayout ForNew(std::size_t partitions);

@@ -54,9 +54,8 @@ void PrefetchEvent(const EventData& event) {
 absl::StatusOr<Appended> RocksEventStore::Append(const Batch& batch) {
   PrefetchBatch(batch);
   DAYBOOK_RETURN_IF_ERROR(CheckBatch(batch));
-  if (memory_ == nullptr && internal::HasTags(batch)) return CheckTags();
   absl::MutexLock lock(&write_mu_);
-  if (ingester_ != nullptr) ingester_->AwaitRoom();
+  ingester_->AwaitRoom();
   DAYBOOK_RETURN_IF_ERROR(poison_.Check());
   DAYBOOK_RETURN_IF_ERROR(CheckEpoch(batch.epoch, epoch_));
   DAYBOOK_RETURN_IF_ERROR(CheckFirstPosition(batch.first_position, log_end_.Next()));
@@ -76,7 +75,7 @@ absl::StatusOr<Appended> RocksEventStore::Append(const Batch& batch) {
     DAYBOOK_RETURN_IF_ERROR(StageSnapshots(batch.snapshots, appended.last, rows_));
     DAYBOOK_RETURN_IF_ERROR(Commit(batch, appended));
   }
-  if (ingester_ != nullptr) ingester_->AfterBatch();
+  ingester_->AfterBatch();
   LowerDeadlineFloor(batch.deadlines_set);
   return appended;
 }
@@ -108,11 +107,6 @@ absl::Status RocksEventStore::StageAppends(const Batch& batch, Appended& appende
     const StreamHead head = {before.Plus(append.events.size()), Position(next.value() - 1)};
     revision = head.revision;
     new_heads_.push_back({keys_[i], head});
-    if (memory_ == nullptr) {
-      SetIndexKey(append.stream.text(), Revision(), key_);
-      SetHeadValue(key_, head, value_);
-      DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kIndex, key_, value_));
-    }
     appended.last_revisions.push_back(head.revision);
     appended.last = head.position;
   }
@@ -126,10 +120,6 @@ absl::Status RocksEventStore::StageEvents(const StreamAppend& append, Revision b
     const Position position = next.Plus(i);
     page_.Add(append.stream, revision, i, count, append.events[i], position);
     if (page_.full()) DAYBOOK_RETURN_IF_ERROR(StagePage(position));
-    if (memory_ != nullptr) continue;
-    SetIndexKey(append.stream.text(), revision, key_);
-    SetPositionBytes(position, value_);
-    DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kIndex, key_, value_));
   }
   return absl::OkStatus();
 }
@@ -151,11 +141,7 @@ absl::Status RocksEventStore::StagePut(Family family, std::string_view key, std:
 }
 
 absl::Status RocksEventStore::StageRows(const Batch& batch) {
-  for (const OutcomeRow& row : batch.outcomes) {
-    if (memory_ != nullptr) break;  // they are in the row of `recent`
-    SetOutcomeValue(row, value_);
-    DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kOutcomes, row.command_id.uuid().raw(), value_));
-  }
+  // The outcomes are in the row of `recent`.
   DAYBOOK_RETURN_IF_ERROR(StageDeadlines(batch));
   for (const InputPosition& input : batch.inputs) {
     const std::string key = MetaInputKey(input.source);
@@ -191,16 +177,11 @@ absl::Status RocksEventStore::StageCommit(const CommitRow& commit, const Batch& 
   if (batch.epoch > epoch_) {
     DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kMeta, kMetaEpoch, NumberValue(kMetaEpoch, batch.epoch.value())));
   }
-  if (memory_ == nullptr) {
-    SetCommitValue(commit, value_);
-    return StagePut(Family::kMeta, kMetaCommit, value_);
-  }
   SetRecentRow(commit, batch.outcomes, TagsOf(batch, log_end_.Next()), recent_key_, recent_value_);
   return StagePut(Family::kRecent, recent_key_, recent_value_);
 }
 
 absl::Status RocksEventStore::AddToMemory(const CommitRow& commit, const Batch& batch, const Appended& appended) {
-  if (memory_ == nullptr) return absl::OkStatus();
   const std::string_view sealed = recent_value_;
   const RecentRow row(commit, sealed.substr(0, sealed.size() - kSealSize).substr(8));
   const absl::Status added = memory_->Add(batch, appended, row);
@@ -266,7 +247,7 @@ absl::Status RocksEventStore::WriteSnapshots(const std::vector<SnapshotRow>& sna
   const absl::MutexLockMaybe alone(is_synced() ? nullptr : &write_mu_);
   absl::MutexLock lock(&snapshot_mu_);
   rocksdb::WriteBatch rows;
-  if (format_ > 1) DAYBOOK_RETURN_IF_ERROR(marker_.StageUnsynced(rows));
+  DAYBOOK_RETURN_IF_ERROR(marker_.StageUnsynced(rows));
   DAYBOOK_RETURN_IF_ERROR(StageSnapshots(snapshots, watermark_->Get(), rows));
   if (rows.Count() == 0) return absl::OkStatus();
   const absl::Status written =
@@ -347,7 +328,7 @@ absl::Status RocksEventStore::DamagedRow(std::string_view table, std::string_vie
 }
 
 absl::StatusOr<StreamHead> RocksEventStore::HeadOf(std::string_view stream) const {
-  const StreamHead recent = memory_ == nullptr ? StreamHead() : memory_->Head(stream);
+  const StreamHead recent = memory_->Head(stream);
   if (recent.revision != Revision()) return recent;
   return StoredHead(stream);
 }
@@ -391,8 +372,7 @@ std::unique_ptr<EventCursor> RocksEventStore::ReadStream(const StreamId& stream,
   const Revision last = forwards || from == Revision() ? kLastRevision : from;
   // The directory is asked first: whatever `tail` then lacks of this head's stream is in the table.
   const std::optional<StreamHead> known = directory_.Find(directory_.KeyOf(stream.text()));
-  StreamTail tail;
-  if (memory_ != nullptr) tail = memory_->Tail(stream.text(), first, last);
+  StreamTail tail = memory_->Tail(stream.text(), first, last);
   if (tail.head.revision == Revision()) {
     // Not HeadOf, which might find in memory now what `tail` does not have.
     const absl::StatusOr<StreamHead> head = known ? *known : StoredHead(stream.text());
@@ -413,9 +393,8 @@ std::unique_ptr<Subscription> RocksEventStore::Subscribe(Position from) {
 
 absl::StatusOr<std::optional<OutcomeRow>> RocksEventStore::FindOutcome(CommandId id, Timestamp not_before) {
   const std::string_view key = id.uuid().raw();
-  std::optional<std::string> value;
-  if (memory_ != nullptr) value = memory_->FindOutcome(id);
-  if (!value && (memory_ == nullptr || id.uuid() <= memory_->last_stored_outcome())) {
+  std::optional<std::string> value = memory_->FindOutcome(id);
+  if (!value && id.uuid() <= memory_->last_stored_outcome()) {
     absl::StatusOr<std::optional<std::string>> stored = Get(Family::kOutcomes, key);
     if (!stored.ok()) return first_damage_.Report(stored.status());
     value = *std::move(stored);
@@ -439,12 +418,8 @@ absl::StatusOr<std::vector<std::optional<OutcomeRow>>> RocksEventStore::FindOutc
   std::vector<std::size_t> places;     // of the same in `ids`
   keys.reserve(ids.size());
   places.reserve(ids.size());
-  std::vector<std::optional<std::string>> recent(ids.size());
-  Uuid last_stored = MemoryIndex::kHighestUuid;
-  if (memory_ != nullptr) {
-    recent = memory_->FindOutcomes(ids);
-    last_stored = memory_->last_stored_outcome();
-  }
+  const std::vector<std::optional<std::string>> recent = memory_->FindOutcomes(ids);
+  const Uuid last_stored = memory_->last_stored_outcome();
   for (std::size_t i = 0; i < ids.size(); ++i) {
     const std::string_view key = ids[i].uuid().raw();
     if (recent[i]) {

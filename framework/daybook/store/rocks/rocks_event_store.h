@@ -20,9 +20,6 @@ struct RocksEventStoreOptions {
   absl::Duration outcome_retention = absl::Hours(168);  // older outcomes may be removed in the background
   std::uint64_t block_cache_bytes = 64 * 1024 * 1024;
   const Clock* clock = &Clock::System();  // decides which outcomes are older; outlives the store
-  // The oldest format that the store may have on disk: an older directory is changed when it opens, a newer one stays
-  // as it is. Release 0.1.0 knows format 1 only, and refuses format 2. ChangeToFormat1 is the way back.
-  std::uint32_t format = 2;
   // kUnsynced: for a copy of a log that is kept elsewhere and can be read again from the input positions stored here.
   // Append then returns, and readers see the batch, before it would survive a crash of the machine. After such a crash
   // the last batches may be gone, never one between others or half of one. An orderly close makes all of them durable.
@@ -31,7 +28,7 @@ struct RocksEventStoreOptions {
   std::uint64_t stream_directory_bytes_max = std::uint64_t{256} << 20;
 };
 
-// Opens (or creates) a partition on disk: one directory, one RocksDB, one owner.
+// Opens (or creates) a partition on disk: one directory, one RocksDB, one owner. It converts a directory of format 1.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto store, OpenRocksEventStore({.path = "/var/lib/payees/0"}));
 //
@@ -42,14 +39,6 @@ struct RocksEventStoreOptions {
 //   kUnavailable         the path cannot be created, read or written
 // docs/internals/formats/event-store.md describes every key and value.
 absl::StatusOr<std::unique_ptr<EventStore>> OpenRocksEventStore(const RocksEventStoreOptions& options);
-
-// Changes the closed store in `options.path` back to format 1, for a release that knows no other. Nothing is lost. If
-// it was interrupted, call it again.
-//
-//   DAYBOOK_RETURN_IF_ERROR(ChangeToFormat1({.path = "/var/lib/payees/0"}));
-//
-// Errors: kNotFound if no store is there; otherwise as OpenRocksEventStore.
-absl::Status ChangeToFormat1(const RocksEventStoreOptions& options);
 
 }  // namespace daybook::store
 

@@ -15,16 +15,13 @@ class MemoryEventStoreHarness : public testing::EventStoreHarness {
 
 class RocksEventStoreHarness : public testing::EventStoreHarness {
  public:
-  explicit RocksEventStoreHarness(std::uint32_t format, Durability durability = Durability::kSynced)
-      : format_(format), durability_(durability) {}
+  explicit RocksEventStoreHarness(Durability durability = Durability::kSynced) : durability_(durability) {}
   absl::StatusOr<std::unique_ptr<EventStore>> Open() override {
-    return OpenRocksEventStore(
-        {.path = directory_.path() + "/partition/0", .format = format_, .durability = durability_});
+    return OpenRocksEventStore({.path = directory_.path() + "/partition/0", .durability = durability_});
   }
   Kind kind() const override { return Kind::kDurable; }
 
  private:
-  const std::uint32_t format_;
   const Durability durability_;
   const testing::TemporaryDirectory directory_;
 };
@@ -32,12 +29,9 @@ class RocksEventStoreHarness : public testing::EventStoreHarness {
 [[maybe_unused]] const bool memory_event_store = testing::RegisterEventStoreContract(
     "MemoryEventStoreContract", [] { return std::make_unique<MemoryEventStoreHarness>(); });
 [[maybe_unused]] const bool rocks_event_store = testing::RegisterEventStoreContract(
-    "RocksEventStoreContract", [] { return std::make_unique<RocksEventStoreHarness>(1); });
-[[maybe_unused]] const bool rocks_event_store_format2 = testing::RegisterEventStoreContract(
-    "RocksEventStoreFormat2Contract", [] { return std::make_unique<RocksEventStoreHarness>(2); });
+    "RocksEventStoreContract", [] { return std::make_unique<RocksEventStoreHarness>(); });
 [[maybe_unused]] const bool unsynced_rocks_event_store = testing::RegisterEventStoreContract(
-    "UnsyncedRocksEventStoreContract",
-    [] { return std::make_unique<RocksEventStoreHarness>(2, Durability::kUnsynced); });
+    "UnsyncedRocksEventStoreContract", [] { return std::make_unique<RocksEventStoreHarness>(Durability::kUnsynced); });
 
 }  // namespace
 }  // namespace daybook::store

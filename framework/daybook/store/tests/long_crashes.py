@@ -13,13 +13,12 @@ import time
 
 # Of the tests of the suite, those that draw steps and places by their seed.
 CRASHES = "*Crash*:*Repair*:*Damaged*:*FullDisk*:*FailedSync*:*TornWrite*:*NothingAcknowledged*:*ALogCut*:*FlippedBit*"
-# They are built with DAYBOOK_EVERY_CRASH, so they try every point where the first tier takes a sample.
-PROGRAMS = (("rocks_store_format2_every_crash_test", CRASHES), ("rocks_store_every_crash_test", CRASHES))
-ONCE = ("rocks_store_big_test", "*")
+# It is built with DAYBOOK_EVERY_CRASH, so it tries every point where the first tier takes a sample.
+PROGRAM = "rocks_store_every_crash_test"
 
 
-def run(folder: pathlib.Path, program: str, tests: str, seed: int) -> bool:
-    command = [str(folder / program), f"--gtest_filter={tests}", f"--gtest_random_seed={seed}", "--gtest_brief=1"]
+def run(folder: pathlib.Path, seed: int) -> bool:
+    command = [str(folder / PROGRAM), f"--gtest_filter={CRASHES}", f"--gtest_random_seed={seed}", "--gtest_brief=1"]
     done = subprocess.run(command, check=False, capture_output=True, text=True)
     if done.returncode != 0:
         print(done.stdout, done.stderr, "again: " + " ".join(command), sep="\n", flush=True)
@@ -35,12 +34,12 @@ def main() -> int:
     folder = arguments.build / "framework" / "daybook" / "store"
     seeds = random.Random(arguments.seed)
     until = time.monotonic() + 60 * arguments.minutes
-    for round_, (program, tests) in enumerate(itertools.chain([ONCE], itertools.cycle(PROGRAMS))):
-        if round_ > len(PROGRAMS) and time.monotonic() > until:
+    for round_ in itertools.count(1):
+        if not run(folder, seeds.randrange(1, 99_999)):
+            break
+        if time.monotonic() > until:
             print(f"{round_} runs passed")
             return 0
-        if not run(folder, program, tests, seeds.randrange(1, 99_999)):
-            return 1
     return 1
 
 

@@ -18,7 +18,6 @@
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/tool/backup_list.h"
-#include "daybook/tool/downgrade_command.h"
 #include "daybook/tool/models_command.h"
 #include "daybook/tool/verify_command.h"
 
@@ -273,7 +272,6 @@ TEST_F(BackupCommandTest, WhatRootCreatesBelongsToTheService) {
   }
   ASSERT_EQ(Backup(), absl::OkStatus());
   ASSERT_EQ(ModelsCommand().run({data_, "rebuild", "payees.v1"}, out_), absl::OkStatus());
-  EXPECT_THAT(std::string(DowngradeCommand().run({data_}, out_).message()), HasSubstr("has 2 partitions"));
   for (const auto& entry : fs::recursive_directory_iterator(data_)) {
     struct stat found = {};
     ASSERT_EQ(stat(entry.path().c_str(), &found), 0);

@@ -14,7 +14,6 @@
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/tool/backup_command.h"
-#include "daybook/tool/downgrade_command.h"
 #include "daybook/tool/events_command.h"
 #include "daybook/tool/inspect_command.h"
 #include "daybook/tool/models_command.h"
@@ -61,7 +60,6 @@ class MissingLogsTest : public ::testing::Test {
     EXPECT_TRUE(absl::IsDataLoss(InspectCommand().run({data_}, out_)));
     EXPECT_TRUE(absl::IsDataLoss(EventsCommand().run({data_}, out_)));
     EXPECT_TRUE(absl::IsDataLoss(ModelsCommand().run({data_, "rebuild", "payees.v1"}, out_)));
-    EXPECT_THAT(std::string(DowngradeCommand().run({data_}, out_).message()), HasSubstr("Restore a backup"));
     EXPECT_FALSE(std::filesystem::exists(data_ + "/" + log)) << "an empty log would hide the loss";
   }
   std::string Backup() {

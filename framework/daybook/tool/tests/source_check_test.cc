@@ -119,7 +119,6 @@ TEST_F(SourceCheckTest, NoStoreOfABackupOpensForWriting) {
                                       store::OpenRocksEventStore({.path = Path("link/0")}).status(),
                                       store::OpenRocksKeyValue({.path = backup + "/read-models"}).status(),
                                       store::OpenRocksKeyValue({.path = backup + "/gateway/uk"}).status(),
-                                      store::ChangeToFormat1({.path = backup + "/events/0"}),
                                       ModelsCommand().run({backup, "rebuild", "payees.v1"}, out_),
                                       RestoreCommand().run({backup, backup + "/restored"}, out_)}) {
     EXPECT_THAT(std::string(refused.message()), HasSubstr("daybook restore"));

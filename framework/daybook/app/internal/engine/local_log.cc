@@ -15,6 +15,7 @@
 #include "daybook/runtime/stored_tags.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/store/rocks/internal/directory_check.h"
+#include "daybook/store/rocks/internal/log_folder.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -81,6 +82,7 @@ class LocalLog final : public StoredLog {
 
  private:
   absl::Status OpenDirectory(const EngineOptions& options) override {
+    DAYBOOK_RETURN_IF_ERROR(store::internal::MoveLogIntoPartitionFolder(options.data_dir));  // for App::Open
     DAYBOOK_ASSIGN_OR_RETURN(folders_, StandaloneLogsIn(options.data_dir, options.partitions));
     DAYBOOK_ASSIGN_OR_RETURN(opened_.directory, OpenDataDirectory(options.data_dir, folders_, IfNew(options)));
     DAYBOOK_RETURN_IF_ERROR(OpenLogs(Logs::kExisting, store::Durability::kSynced, options));

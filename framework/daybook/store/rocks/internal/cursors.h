@@ -18,7 +18,7 @@ struct LogFamilies {
   rocksdb::DB* db;
   rocksdb::ColumnFamilyHandle* events;
   rocksdb::ColumnFamilyHandle* index;
-  const IndexDamage* damage = nullptr;  // is told if the index is damaged; nullptr in format 1
+  const IndexDamage* damage = nullptr;  // is told if the index is damaged; may be null
   FirstDamage* first_damage = nullptr;  // nullptr in a store that is only read
 
   absl::Status Report(const absl::Status& error) const {

@@ -47,10 +47,9 @@ struct FamilySettings {
   std::shared_ptr<rocksdb::Cache> cache;
   absl::Duration outcome_retention;
   const Clock* clock;  // decides in the background which outcomes are older than that
-  std::uint32_t format = kOldestFormat;
-  // Format 2: the last batch whose rows are in `index` and `outcomes`. The rows of `recent` before it may go.
+  // The last batch whose rows are in `index` and `outcomes`. The rows of `recent` before it may go.
   std::shared_ptr<const std::atomic<std::uint64_t>> ingested = nullptr;
-  std::shared_ptr<rocksdb::CompactionFilterFactory> page_rewrites = nullptr;  // format 2
+  std::shared_ptr<rocksdb::CompactionFilterFactory> page_rewrites = nullptr;
 };
 std::vector<rocksdb::ColumnFamilyDescriptor> EventStoreFamilies(const FamilySettings& settings);
 

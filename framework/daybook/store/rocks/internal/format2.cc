@@ -1,5 +1,4 @@
-// What the event store does in format 2 only: it changes directories to that format and back, and has an index in
-// memory whose rows are ingested later.
+// The conversion of format 1, and the index in memory, whose rows are ingested later.
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +14,6 @@
 #include "daybook/store/rocks/internal/recent_row.h"
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
 #include "daybook/store/rocks/internal/run_files.h"
-#include "daybook/store/rocks/internal/spare_logs.h"
 
 namespace daybook::store::internal {
 
@@ -27,51 +25,14 @@ absl::Status RocksEventStore::ChangeFrom1() {
   DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kIndex, kIndexMark, value_));
   SetRecentRow(commit_, {}, {}, recent_key_, recent_value_);
   DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kRecent, recent_key_, recent_value_));
-  DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kMeta, kMetaFormat, NumberValue(kMetaFormat, format_)));
+  DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kMeta, kMetaFormat, NumberValue(kMetaFormat, kNewestFormat)));
   DAYBOOK_RETURN_IF_ERROR(FromRocks(rows_.Delete(family(Family::kMeta), ToSlice(kMetaCommit)), "staging a row"));
   DAYBOOK_RETURN_IF_ERROR(WriteStaged("changing the format"));
   // No ingest may meet rows of these tables in memory.
   DAYBOOK_RETURN_IF_ERROR(FromRocks(opened_.db->Flush(rocksdb::FlushOptions(), family(Family::kIndex)), "flush"));
-  Log(LogLevel::kInfo,
-      "the event store was changed to a newer format, which earlier releases refuse. `daybook downgrade` changes it "
-      "back",
-      {{"store", options_.path}, {"format", static_cast<std::int64_t>(format_)}});
+  Log(LogLevel::kInfo, "the event store was converted to a newer format",
+      {{"store", options_.path}, {"format", std::int64_t{kNewestFormat}}});
   return absl::OkStatus();
-}
-
-absl::Status RocksEventStore::ChangeTo1() {
-  absl::MutexLock lock(&write_mu_);
-  DAYBOOK_RETURN_IF_ERROR(BeginBatch());
-  SetCommitValue(commit_, value_);
-  DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kMeta, kMetaCommit, value_));
-  DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kMeta, kMetaFormat, NumberValue(kMetaFormat, 1)));
-  DAYBOOK_RETURN_IF_ERROR(WriteStaged("changing the format"));
-  // `recent` is the last one: as long as it is there, earlier releases refuse the directory.
-  for (const Family unknown : {Family::kTags, Family::kProcesses, Family::kRecent}) {
-    const std::string name = kFamilyNames[static_cast<std::size_t>(unknown)];
-    DAYBOOK_RETURN_IF_ERROR(FromRocks(opened_.db->DropColumnFamily(family(unknown)), "removing the table " + name));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status RocksEventStore::ChangeToFormat1(RocksEventStoreOptions options,
-                                              std::shared_ptr<rocksdb::FileSystem> file_system) {
-  DAYBOOK_ASSIGN_OR_RETURN(const bool exists, HasDatabase(*file_system, options.path));
-  if (!exists) return absl::NotFoundError(absl::StrCat(options.path, ": no event store is there"));
-  options.format = 1;
-  {
-    DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<RocksEventStore> store, Open(options, file_system));
-    if (store->format() == 1) return absl::OkStatus();
-    DAYBOOK_RETURN_IF_ERROR(store->IngestAll());
-    DAYBOOK_RETURN_IF_ERROR(store->CheckNoTags());
-  }
-  DAYBOOK_RETURN_IF_ERROR(SpareLogs::Remove(*file_system, options.path));
-  // Opened again, the store has a new write-ahead log. An ingest leaves a gap in the numbers of the old one, which
-  // format 1 takes for damage.
-  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<RocksEventStore> store, Open(options, file_system));
-  DAYBOOK_RETURN_IF_ERROR(store->ChangeTo1());
-  store.reset();
-  return SpareLogs::Remove(*file_system, options.path);
 }
 
 // These tables are there for later versions. Where they are in use, this version would write beside them.
@@ -137,7 +98,7 @@ absl::Status RocksEventStore::RebuildIndex(const LogTables& tables, RunFiles& fi
 
 absl::Status RocksEventStore::IngestAll() {
   absl::MutexLock lock(&write_mu_);
-  return ingester_ == nullptr ? absl::OkStatus() : ingester_->IngestAll();
+  return ingester_->IngestAll();
 }
 
 }  // namespace daybook::store::internal

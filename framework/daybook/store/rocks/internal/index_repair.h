@@ -14,7 +14,7 @@
 
 namespace daybook::store::internal {
 
-// As OpenFamilies, for an event store that has format 2 or is about to. If its index is damaged, which `damage` knows
+// As OpenFamilies, for an event store. If its index is damaged, which `damage` knows
 // or this call finds out, the index is empty afterwards, and `damage` knows.
 //
 // Thread safety: from any thread.

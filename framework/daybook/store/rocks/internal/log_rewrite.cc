@@ -17,9 +17,7 @@ namespace {
 
 absl::StatusOr<RocksEventStore*> OnDisk(EventStore& log) {
   auto* const store = dynamic_cast<RocksEventStore*>(&log);
-  if (store == nullptr || store->format() == 1) {
-    return absl::UnimplementedError("only a log on disk in format 2 can be rewritten");
-  }
+  if (store == nullptr) return absl::UnimplementedError("only a log on disk can be rewritten");
   return store;
 }
 

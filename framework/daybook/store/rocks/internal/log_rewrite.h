@@ -15,7 +15,7 @@
 // Removes data from the files of open stores, for erasure. None of it is replicated: each replica does its own.
 //
 // Every function is durable when it returns, and can be repeated after an error or a crash. kUnimplemented: the store
-// is not on disk, or is in format 1. kCancelled: `stop` was requested. kResourceExhausted: the disk is too full.
+// is not on disk. kCancelled: `stop` was requested. kResourceExhausted: the disk is too full.
 // Thread safety: for each store, one thread at a time. Appends, reads and backups continue meanwhile.
 namespace daybook::store::internal {
 

@@ -41,12 +41,10 @@ namespace daybook::store::internal {
 
 class RocksEventStore : public EventStore {
  public:
-  // As OpenRocksEventStore, on any file system. `limits` are for format 2.
+  // As OpenRocksEventStore, on any file system.
   static absl::StatusOr<std::unique_ptr<RocksEventStore>> Open(const RocksEventStoreOptions& options,
                                                                std::shared_ptr<rocksdb::FileSystem> file_system,
                                                                const RunLimits& limits = {});
-  // As ChangeToFormat1, on any file system.
-  static absl::Status ChangeToFormat1(RocksEventStoreOptions options, std::shared_ptr<rocksdb::FileSystem> file_system);
   ~RocksEventStore() override;
 
   absl::StatusOr<Appended> Append(const Batch& batch) override;
@@ -64,7 +62,7 @@ class RocksEventStore : public EventStore {
   absl::StatusOr<std::optional<std::string>> FindInputPosition(std::string_view source) override;
   absl::StatusOr<Position> FindTag(std::string_view tag) override;
   absl::Status AddTags(const TagPositions& tags) override;
-  absl::Status CheckTags() const override;
+  absl::Status CheckTags() const override { return absl::OkStatus(); }
   Position DurableWatermark() const override { return watermark_->Get(); }
   absl::Status health() const override { return poison_.Check(); }
 
@@ -76,7 +74,7 @@ class RocksEventStore : public EventStore {
   // Returns null if there is none. Precondition: called inside BetweenBatches.
   CommitBuffer* commit_buffer() const ABSL_NO_THREAD_SAFETY_ANALYSIS { return commit_buffer_.get(); }
 
-  // For log_rewrite.h. Precondition: format 2.
+  // For log_rewrite.h.
   absl::Status DeleteTags(const TagPositions& tags);
   absl::Status DeleteSnapshots(StreamRevisions streams);
   // Durably commits the rows that `stage` adds, as a batch without events.
@@ -88,12 +86,9 @@ class RocksEventStore : public EventStore {
   // For scrub.h. Every read passes its error through FirstDamage::Report.
   FirstDamage& first_damage() { return first_damage_; }
   const WrittenLogs& written_logs() const { return *written_logs_; }
-  // IndexDamage::Explain, in the formats that can rebuild the index.
-  absl::Status ExplainIndexError(const absl::Status& error) const {
-    return format_ > 1 ? index_damage_.Explain(error) : error;
-  }
+  absl::Status ExplainIndexError(const absl::Status& error) const { return index_damage_.Explain(error); }
 
-  // Moves the rows of `index` and `outcomes` that are in memory to files. Format 1 has none.
+  // Moves the rows of `index` and `outcomes` that are in memory to files.
   absl::Status IngestAll();
   // For tests: writes everything in memory to files, and compacts every file.
   absl::Status FlushAll();
@@ -104,7 +99,6 @@ class RocksEventStore : public EventStore {
   }
   // For tests that damage rows.
   rocksdb::DB& database() { return *opened_.db; }
-  std::uint32_t format() const { return format_; }
   // The index was rebuilt when the store was opened.
   bool index_was_damaged() const { return index_was_damaged_; }
   rocksdb::ColumnFamilyHandle* family(Family family) const {
@@ -121,25 +115,20 @@ class RocksEventStore : public EventStore {
 
   // Opening.
   absl::Status OpenDatabaseFiles();
-  // Looks at the tables of an existing directory, and takes its format if that is newer.
+  // Refuses an existing directory that has unknown tables.
   absl::Status CheckFamilies();
   absl::Status Recover();
   absl::Status WriteFirstRows();
   // Writes what is staged, synced.
   absl::Status WriteStaged(std::string_view purpose) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
-  // The format that the directory says it has, which is the store's or an older one.
+  // The format that the directory says it has, which is one that this release knows.
   absl::StatusOr<std::uint32_t> CheckIdentity();
   absl::Status CheckLogEnd(std::uint32_t format);
   // The last batch, as `format` stores it.
   absl::StatusOr<CommitRow> ReadCommit(std::uint32_t format) const;
   absl::StatusOr<CommitRow> ReadIndexMark() const;
-  // Format 2.
   absl::Status ChangeFrom1();
-  // The store is of no more use afterwards. Precondition: nothing is in memory.
-  absl::Status ChangeTo1();
   absl::Status CheckUnused(Family family) const;
-  // Whether format 1 can hold the store. Precondition: nothing is in memory.
-  absl::Status CheckNoTags() const;
   absl::Status StartMemoryIndex();
   // The highest id in the table `outcomes`.
   Uuid LastStoredOutcome() const;
@@ -167,8 +156,7 @@ class RocksEventStore : public EventStore {
   void AwaitVisible(const StreamHead& head) const;
   absl::Status DamagedRow(std::string_view table, std::string_view key) const;
   LogFamilies log_families() const {
-    return {opened_.db.get(), family(Family::kEvents), family(Family::kIndex), format_ > 1 ? &index_damage_ : nullptr,
-            &first_damage_};
+    return {opened_.db.get(), family(Family::kEvents), family(Family::kIndex), &index_damage_, &first_damage_};
   }
 
   // Appending, under write_mu_.
@@ -196,7 +184,7 @@ class RocksEventStore : public EventStore {
   // RocksDB's Write. In an unsynced store it takes turns with SyncLog: RocksDB ends the process if a log is synced
   // after a write to it has failed.
   rocksdb::Status Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch& rows) ABSL_LOCKS_EXCLUDED(log_mu_);
-  // Format 2: what was written becomes visible in memory.
+  // What was written becomes visible in memory.
   absl::Status AddToMemory(const CommitRow& commit, const Batch& batch, const Appended& appended)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
 
@@ -207,8 +195,7 @@ class RocksEventStore : public EventStore {
   const RocksEventStoreOptions options_;
   const std::shared_ptr<rocksdb::FileSystem> file_system_;
   const RunLimits limits_;
-  std::uint32_t format_;            // constant once the store is open
-  bool index_was_damaged_ = false;  // likewise
+  bool index_was_damaged_ = false;  // constant once the store is open
   mutable FirstDamage first_damage_;
   Poison poison_;
   const IndexDamage index_damage_;
@@ -217,7 +204,6 @@ class RocksEventStore : public EventStore {
   SyncedMarker marker_;
   std::shared_ptr<internal::DurableWatermark> watermark_;
 
-  // Format 2; null otherwise.
   const std::shared_ptr<std::atomic<std::uint64_t>> ingested_ = std::make_shared<std::atomic<std::uint64_t>>(0);
   std::unique_ptr<MemoryIndex> memory_;
   std::unique_ptr<Ingester> ingester_;

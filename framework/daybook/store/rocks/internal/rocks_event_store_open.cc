@@ -22,7 +22,7 @@ namespace internal {
 namespace {
 
 // Tables that are hardly written to keep the log alive. This much of it is read when a store opens after a crash.
-constexpr std::uint64_t kLogBytesOfFormat2 = 32 * 1024 * 1024;
+constexpr std::uint64_t kLogBytesMax = 32 * 1024 * 1024;
 
 }  // namespace
 
@@ -31,7 +31,6 @@ RocksEventStore::RocksEventStore(const RocksEventStoreOptions& options,
     : options_(options),
       file_system_(std::move(file_system)),
       limits_(limits),
-      format_(options.format),
       poison_(options.path, &first_damage_),
       index_damage_(file_system_, options.path),
       directory_(options.stream_directory_bytes_max) {}
@@ -50,11 +49,6 @@ RocksEventStore::~RocksEventStore() {
 absl::StatusOr<std::unique_ptr<RocksEventStore>> RocksEventStore::Open(const RocksEventStoreOptions& options,
                                                                        std::shared_ptr<rocksdb::FileSystem> file_system,
                                                                        const RunLimits& limits) {
-  if (options.format < kOldestFormat || options.format > kNewestFormat) {
-    return absl::InvalidArgumentError(absl::StrCat(options.path, ": there is no format ", options.format,
-                                                   " of the event store: choose ", kOldestFormat, " to ",
-                                                   kNewestFormat));
-  }
   const IndexDamage damage(file_system, options.path);
   const bool known = damage.known();
   absl::StatusOr<std::unique_ptr<RocksEventStore>> store = OpenOnce(options, file_system, limits);
@@ -76,36 +70,25 @@ absl::Status RocksEventStore::OpenDatabaseFiles() {
   DAYBOOK_ASSIGN_OR_RETURN(const bool exists, PrepareDirectory(*file_system_, options_.path));
   if (exists) DAYBOOK_RETURN_IF_ERROR(CheckFamilies());
   rocksdb::DBOptions options = CommonOptions();
-  options.allow_concurrent_memtable_write = false;  // there is one writer, and the hash memtables know no other
-  if (format_ > 1) options.max_total_wal_size = kLogBytesOfFormat2;
+  options.allow_concurrent_memtable_write = false;  // there is one writer
+  options.max_total_wal_size = kLogBytesMax;
   options.create_if_missing = !exists;
   options.create_missing_column_families = true;
   options.listeners.push_back(std::make_shared<PoisonListener>(poison_));
-  if (format_ > 1) options.listeners.push_back(std::make_shared<IndexDamageListener>(index_damage_));
-  const FamilySettings settings = {rocksdb::NewLRUCache(options_.block_cache_bytes),
-                                   options_.outcome_retention,
-                                   options_.clock,
-                                   format_,
-                                   ingested_,
-                                   page_rewrites_};
+  options.listeners.push_back(std::make_shared<IndexDamageListener>(index_damage_));
+  const FamilySettings settings = {rocksdb::NewLRUCache(options_.block_cache_bytes), options_.outcome_retention,
+                                   options_.clock, ingested_, page_rewrites_};
   const std::vector<rocksdb::ColumnFamilyDescriptor> families = EventStoreFamilies(settings);
-  if (format_ > 1) {
-    std::shared_ptr<rocksdb::FileSystem> files = file_system_;
-    if (is_synced()) {  // in format 1, release 0.1.0 would take the end of such a log for damage
-      const auto spares = std::make_shared<SpareLogs>(file_system_, options_.path);
-      DAYBOOK_RETURN_IF_ERROR(spares->Find());
-      files = spares;
-    }
-    written_logs_ = std::make_shared<WrittenLogs>(files);
-    // The marker is not started: the latest sequence number may be an ingest's, and in no log.
-    DAYBOOK_ASSIGN_OR_RETURN(opened_,
-                             OpenWithoutDamagedIndex(options, written_logs_, options_.path, families, index_damage_));
-    return absl::OkStatus();
+  std::shared_ptr<rocksdb::FileSystem> files = file_system_;
+  if (is_synced()) {
+    const auto spares = std::make_shared<SpareLogs>(file_system_, options_.path);
+    DAYBOOK_RETURN_IF_ERROR(spares->Find());
+    files = spares;
   }
-  written_logs_ = std::make_shared<WrittenLogs>(file_system_);
-  DAYBOOK_ASSIGN_OR_RETURN(opened_, OpenFamilies(options, written_logs_, options_.path, families));
-  // Recovery has written everything to synced files.
-  marker_.Start(opened_.db->GetLatestSequenceNumber());
+  written_logs_ = std::make_shared<WrittenLogs>(files);
+  // The marker is not started: the latest sequence number may be an ingest's, and in no log.
+  DAYBOOK_ASSIGN_OR_RETURN(opened_,
+                           OpenWithoutDamagedIndex(options, written_logs_, options_.path, families, index_damage_));
   return absl::OkStatus();
 }
 
@@ -116,7 +99,6 @@ absl::Status RocksEventStore::CheckFamilies() {
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> names, ListFamilies(options, options_.path));
   const auto recent = kFamilyNames.begin() + static_cast<std::size_t>(Family::kRecent);
   const bool is_format_1 = std::find(names.begin(), names.end(), *recent) == names.end();
-  if (!is_format_1) format_ = kNewestFormat;
   const auto known = is_format_1 ? recent : kFamilyNames.end();
   for (const std::string& name : names) {
     if (std::find(kFamilyNames.begin(), known, name) != known) continue;
@@ -145,8 +127,8 @@ absl::Status RocksEventStore::Recover() {
   if (!format) DAYBOOK_RETURN_IF_ERROR(WriteFirstRows());
   DAYBOOK_ASSIGN_OR_RETURN(const std::uint32_t stored, CheckIdentity());
   DAYBOOK_RETURN_IF_ERROR(CheckLogEnd(stored));
-  if (stored < format_) DAYBOOK_RETURN_IF_ERROR(ChangeFrom1());
-  if (format_ > 1) DAYBOOK_RETURN_IF_ERROR(StartMemoryIndex());
+  if (stored < kNewestFormat) DAYBOOK_RETURN_IF_ERROR(ChangeFrom1());
+  DAYBOOK_RETURN_IF_ERROR(StartMemoryIndex());
   directory_loader_ = LoadDirectory(*opened_.db, family(Family::kIndex), directory_, first_damage_);
   absl::MutexLock lock(&write_mu_);
   watermark_ = std::make_shared<internal::DurableWatermark>(log_end_);
@@ -156,14 +138,10 @@ absl::Status RocksEventStore::Recover() {
 absl::Status RocksEventStore::WriteFirstRows() {
   absl::MutexLock lock(&write_mu_);
   DAYBOOK_RETURN_IF_ERROR(BeginBatch());
-  DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kMeta, kMetaFormat, NumberValue(kMetaFormat, format_)));
+  DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kMeta, kMetaFormat, NumberValue(kMetaFormat, kNewestFormat)));
   DAYBOOK_RETURN_IF_ERROR(
       StagePut(Family::kMeta, kMetaPartition, NumberValue(kMetaPartition, options_.partition.value())));
   DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kMeta, kMetaEpoch, NumberValue(kMetaEpoch, 0)));
-  if (format_ == 1) {
-    SetCommitValue(CommitRow{}, value_);
-    DAYBOOK_RETURN_IF_ERROR(StagePut(Family::kMeta, kMetaCommit, value_));
-  }
   return WriteStaged("writing the first rows");
 }
 
@@ -187,9 +165,6 @@ absl::StatusOr<std::uint32_t> RocksEventStore::CheckIdentity() {
     return absl::FailedPreconditionError(absl::StrCat("format version ", format.value_or(0),
                                                       ", but this program knows versions up to ", kNewestFormat,
                                                       " only: open it with the version that wrote it"));
-  }
-  if (*format > format_) {
-    return absl::DataLossError(absl::StrCat("format version ", *format, ", but the table \"recent\" is missing"));
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::uint64_t> partition, GetNumber(kMetaPartition));
   if (!partition) return absl::DataLossError("the row \"partition\" is missing");
@@ -256,10 +231,6 @@ absl::Status RocksEventStore::CompactAll() {
 
 absl::StatusOr<std::unique_ptr<EventStore>> OpenRocksEventStore(const RocksEventStoreOptions& options) {
   return OpenRocksEventStoreOn(rocksdb::FileSystem::Default(), options);
-}
-
-absl::Status ChangeToFormat1(const RocksEventStoreOptions& options) {
-  return internal::RocksEventStore::ChangeToFormat1(options, rocksdb::FileSystem::Default());
 }
 
 absl::StatusOr<std::unique_ptr<EventStore>> OpenRocksEventStoreOn(std::shared_ptr<rocksdb::FileSystem> file_system,

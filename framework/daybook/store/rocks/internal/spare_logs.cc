@@ -96,16 +96,6 @@ absl::Status SpareLogs::Find() {
   return absl::OkStatus();
 }
 
-absl::Status SpareLogs::Remove(rocksdb::FileSystem& file_system, const std::string& path) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> names, List(file_system, path));
-  for (const std::string& name : names) {
-    if (!name.ends_with(kSpare) && !name.ends_with(kBeingCleared)) continue;
-    const std::string file = absl::StrCat(path, "/", name);
-    DAYBOOK_RETURN_IF_ERROR(FromRocks(file_system.DeleteFile(file, IOOptions(), nullptr), file));
-  }
-  return absl::OkStatus();
-}
-
 IOStatus SpareLogs::NewWritableFile(const std::string& file, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* result, IODebugContext* debug) {
   std::string spare;

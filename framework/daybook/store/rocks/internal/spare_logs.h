@@ -36,8 +36,6 @@ class SpareLogs : public rocksdb::FileSystemWrapper {
   const char* Name() const override { return "daybook.SpareLogs"; }
   // Takes over the spare logs of an earlier process. Call it once, before the database is opened.
   absl::Status Find();
-  // Deletes the spare logs in the directory `path`.
-  static absl::Status Remove(rocksdb::FileSystem& file_system, const std::string& path);
 
   rocksdb::IOStatus NewWritableFile(const std::string& file, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* result,

@@ -1,4 +1,4 @@
-// What the event store knows of tags, which it has in format 2 only.
+// What the event store knows of tags.
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -12,16 +12,7 @@
 
 namespace daybook::store::internal {
 
-absl::Status RocksEventStore::CheckTags() const {
-  if (memory_ != nullptr) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat(options_.path,
-                   ": events with tags need format 2 of the event store, and this one has format 1: open it with "
-                   "RocksEventStoreOptions::format = 2, which changes it"));
-}
-
 absl::StatusOr<Position> RocksEventStore::FindTag(std::string_view tag) {
-  DAYBOOK_RETURN_IF_ERROR(CheckTags());
   const Position recent = memory_->FindTag(tag);
   if (recent != Position()) return recent;
   return FindStoredTag(tag);
@@ -39,7 +30,6 @@ absl::StatusOr<Position> RocksEventStore::FindStoredTag(std::string_view tag) co
 }
 
 absl::Status RocksEventStore::AddTags(const TagPositions& tags) {
-  DAYBOOK_RETURN_IF_ERROR(CheckTags());
   absl::MutexLock lock(&write_mu_);
   DAYBOOK_RETURN_IF_ERROR(ingester_->IngestAll());  // so that the table has every tag, and nobody else writes files
   TagPositions later;
@@ -61,14 +51,6 @@ absl::Status RocksEventStore::EraseOutdatedTags(MemoryRun& run) const {
   }
   for (const std::string_view tag : outdated) run.EraseTag(tag);
   return absl::OkStatus();
-}
-
-absl::Status RocksEventStore::CheckNoTags() const {
-  const std::unique_ptr<rocksdb::Iterator> rows(opened_.db->NewIterator(Reading(), family(Family::kTags)));
-  rows->SeekToFirst();
-  if (!rows->Valid()) return FromRocks(rows->status(), "the table \"tags\"");
-  return absl::FailedPreconditionError(absl::StrCat(
-      options_.path, ": events have tags, which format 1 cannot hold, and decisions depend on them: keep format 2"));
 }
 
 }  // namespace daybook::store::internal

@@ -22,7 +22,7 @@ namespace {
 using ::testing::HasSubstr;
 
 std::unique_ptr<EventStore> OpenLog(const std::string& path) {
-  auto store = OpenRocksEventStore({.path = path, .format = kTestedFormat});
+  auto store = OpenRocksEventStore({.path = path});
   EXPECT_TRUE(store.ok()) << store.status();
   return store.ok() ? *std::move(store) : nullptr;
 }
@@ -94,7 +94,7 @@ TEST_F(CheckpointTest, CanBeReadWithoutAnyChangeToItsFiles) {
     const auto reader = RocksEventReader::Open(path);
     ASSERT_TRUE(reader.ok()) << reader.status();
     EXPECT_EQ((*reader)->end(), Position(600));
-    EXPECT_EQ((*reader)->format(), kTestedFormat);
+    EXPECT_EQ((*reader)->format(), 2U);
     for (const Direction direction : {Direction::kForwards, Direction::kBackwards}) {
       const auto expected = store->ReadStream(StreamOf(2), Revision(), direction);
       const auto found = (*reader)->ReadStream(StreamOf(2), Revision(), direction);

@@ -13,7 +13,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
-#include "daybook/store/rocks/tests/tested_format.h"
 #include "daybook/testing/fault_file_system.h"
 #include "daybook/testing/temporary_directory.h"
 
@@ -104,16 +103,13 @@ class Rig {
   explicit Rig(const internal::RunLimits& limits = {}, Durability durability = Durability::kSynced)
       : limits_(limits), durability_(durability) {}
 
-  absl::Status Open(std::uint32_t format = kTestedFormat) {
+  absl::Status Open() {
     store_.reset();
-    auto store = internal::RocksEventStore::Open({.path = path_, .format = format, .durability = durability_},
-                                                 faults_.file_system(), limits_);
+    auto store =
+        internal::RocksEventStore::Open({.path = path_, .durability = durability_}, faults_.file_system(), limits_);
     if (!store.ok()) return store.status();
     store_ = *std::move(store);
     return absl::OkStatus();
-  }
-  absl::Status ChangeToFormat1() {
-    return internal::RocksEventStore::ChangeToFormat1({.path = path_}, faults_.file_system());
   }
   void CutPower(testing::Unsynced unsynced, std::uint64_t seed = 0) {
     faults_.PowerOff();

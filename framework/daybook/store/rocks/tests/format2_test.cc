@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <random>
 #include <set>
 #include <string>
 #include <thread>
@@ -17,6 +19,7 @@
 #include "daybook/store/rocks/internal/index_damage.h"
 #include "daybook/store/rocks/internal/recent_row.h"
 #include "daybook/store/rocks/internal/run_files.h"
+#include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
 #include "daybook/testing/data_fault.h"
@@ -39,41 +42,48 @@ int RowsOf(internal::RocksEventStore& store, Family family) {
   return rows;
 }
 
+// A store of format 1, with the batches 1 to 30: ten were compacted, ten flushed, and ten are in the write-ahead log.
+void UnpackFormat1(const Rig& rig) {
+  std::filesystem::create_directories(rig.path());
+  const std::string unpack = absl::StrCat("tar -xzf " DAYBOOK_STORE_TEST_DATA "/format1.tar.gz -C '", rig.path(), "'");
+  ASSERT_EQ(std::system(unpack.c_str()), 0) << unpack;  // NOLINT(concurrency-mt-unsafe)
+}
+
 TEST(Format2Test, ADirectoryOfFormat1IsChangedAndStaysSo) {
   Rig rig;
   std::string wrong;
-  ASSERT_TRUE(rig.Open(1).ok());
-  ASSERT_TRUE(rig.Append(1, 20).ok());
-  ASSERT_TRUE(rig.store().FlushAll().ok());
-  ASSERT_TRUE(rig.Append(21, 30).ok());
-  ASSERT_EQ(rig.Open(2), absl::OkStatus());
+  UnpackFormat1(rig);
+  ASSERT_EQ(RocksEventReader::Open(rig.path()).value()->format(), 1U);
+  ASSERT_EQ(rig.Open(), absl::OkStatus());
   EXPECT_EQ(WholeBatches(rig.store(), wrong), 30) << wrong;
   ASSERT_TRUE(rig.Append(31, 40).ok());
   ASSERT_EQ(rig.store().IngestAll(), absl::OkStatus());
   ASSERT_TRUE(rig.Append(41, 50).ok());
-  ASSERT_EQ(rig.Open(1), absl::OkStatus()) << "a program that writes format 1 by itself";
-  EXPECT_EQ(rig.store().format(), 2u);
+  rig.Close();
+  EXPECT_EQ(RocksEventReader::Open(rig.path()).value()->format(), 2U);
+  ASSERT_EQ(rig.Open(), absl::OkStatus());
   EXPECT_EQ(WholeBatches(rig.store(), wrong), 50) << wrong;
 }
 
-// Format 1 merges the index level by level, and format 2 merges runs of similar size.
+TEST(Format2Test, EventsOfFormat1CanBeGivenTags) {
+  Rig rig;
+  UnpackFormat1(rig);
+  ASSERT_EQ(rig.Open(), absl::OkStatus());
+  ASSERT_EQ(rig.store().AddTags({{"tag", Position(2)}}), absl::OkStatus());
+  ASSERT_EQ(rig.Open(), absl::OkStatus());
+  EXPECT_EQ(*rig.store().FindTag("tag"), Position(2));
+}
+
+// Format 1 merged the index level by level, and format 2 merges runs of similar size.
 TEST(Format2Test, TheLatestHeadsCountHoweverTheIndexWasMerged) {
   Rig rig(kSmallRuns);
   std::string wrong;
-  int batches = 0;
-  for (int round = 0; round < 2; ++round) {
-    ASSERT_EQ(rig.Open(1), absl::OkStatus());
-    ASSERT_TRUE(rig.Append(batches + 1, batches + 10).ok());
-    batches += 10;
-    ASSERT_EQ(rig.store().CompactAll(), absl::OkStatus());
-    ASSERT_EQ(rig.Open(2), absl::OkStatus());
-    for (int run = 0; run < 30; ++run, batches += 2) {
-      ASSERT_TRUE(rig.Append(batches + 1, batches + 2).ok());
-      ASSERT_EQ(rig.store().IngestAll(), absl::OkStatus());
-      ASSERT_EQ(WholeBatches(rig.store(), wrong), batches + 2) << wrong << DataFault("the index differs from the log");
-    }
-    rig.Close();
-    ASSERT_EQ(rig.ChangeToFormat1(), absl::OkStatus());
+  UnpackFormat1(rig);
+  ASSERT_EQ(rig.Open(), absl::OkStatus());
+  for (int batches = 30; batches < 90; batches += 2) {
+    ASSERT_TRUE(rig.Append(batches + 1, batches + 2).ok());
+    ASSERT_EQ(rig.store().IngestAll(), absl::OkStatus());
+    ASSERT_EQ(WholeBatches(rig.store(), wrong), batches + 2) << wrong << DataFault("the index differs from the log");
   }
 }
 
@@ -102,7 +112,7 @@ TEST(Format2Test, AFileOfTheLogIsWrittenOnce) {
   std::set<std::string> before;
   for (int flushes = 0; flushes < 24; ++flushes) {
     if (flushes % 6 == 0) {
-      ASSERT_EQ(rig.Open(flushes == 0 ? 1 : 2), absl::OkStatus());
+      ASSERT_EQ(rig.Open(), absl::OkStatus());
     }
     ASSERT_TRUE(rig.Append(2 * flushes + 1, 2 * flushes + 2).ok());
     ASSERT_EQ(rig.store().FlushAll(), absl::OkStatus());
@@ -118,77 +128,31 @@ TEST(Format2Test, AFileOfTheLogIsWrittenOnce) {
   EXPECT_EQ(WholeBatches(rig.store(), wrong), 48) << wrong << DataFault("batches are missing");
 }
 
-// RocksDB sleeps for a second after a failed flush, so this one takes only some of the steps.
+// RocksDB sleeps for a second after a failed flush, so the first tier takes only some of the steps.
 TEST(Format2Test, ACrashWhileADirectoryIsChangedLosesNothing) {
   Rig whole;
-  ASSERT_TRUE(whole.Open(1).ok() && whole.Append(1, 5).ok());
-  whole.Close();
-  const std::uint64_t before = whole.faults().operations();
-  ASSERT_EQ(whole.Open(2), absl::OkStatus());
-  CrashHereAndThere(20, whole.faults().operations() - before, [](const Crash& crash) {
+  UnpackFormat1(whole);
+  ASSERT_EQ(whole.Open(), absl::OkStatus());
+  std::mt19937_64 random(Seed());
+  for (const std::uint64_t steps : SampleBelow(whole.faults().operations(), 6)) {
+    const Crash crash = {steps, kLeft[random() % std::size(kLeft)], random()};
+    SCOPED_TRACE(Describe(crash));
     Rig rig;
-    EXPECT_TRUE(rig.Open(1).ok());
-    EXPECT_TRUE(rig.Append(1, 5).ok());
-    rig.Close();
+    UnpackFormat1(rig);
     rig.faults().PowerOffAfter(crash.steps);
-    const absl::Status changed = rig.Open(2);
+    const absl::Status changed = rig.Open();
     EXPECT_TRUE(changed.ok() || rig.faults().is_off()) << changed;
     rig.CutPower(crash.left, crash.seed);
-    const absl::Status opened = rig.Open(2);
-    EXPECT_TRUE(opened.ok()) << opened << DataFault("a store cannot be opened after a crash");
-    if (!opened.ok()) return;
+    ASSERT_EQ(rig.Open(), absl::OkStatus()) << DataFault("a store cannot be opened after a crash");
     std::string wrong;
-    EXPECT_EQ(WholeBatches(rig.store(), wrong), 5) << wrong << DataFault("acknowledged batches are missing");
-    EXPECT_TRUE(rig.Append(6, 7).ok());
-  });
-}
-
-TEST(Format2Test, ADirectoryCanBeChangedBack) {
-  Rig rig(kSmallRuns);
-  std::string wrong;
-  ASSERT_TRUE(rig.Open(2).ok());
-  ASSERT_TRUE(rig.Append(1, 30).ok());
-  rig.Close();
-  ASSERT_EQ(rig.ChangeToFormat1(), absl::OkStatus());
-  ASSERT_EQ(rig.Open(1), absl::OkStatus());
-  EXPECT_EQ(rig.store().format(), 1u);
-  EXPECT_EQ(WholeBatches(rig.store(), wrong), 30) << wrong;
-  ASSERT_TRUE(rig.Append(31, 40).ok());
-  rig.Close();
-  ASSERT_EQ(rig.ChangeToFormat1(), absl::OkStatus()) << "there is nothing to change";
-  ASSERT_EQ(rig.Open(2), absl::OkStatus());
-  EXPECT_EQ(WholeBatches(rig.store(), wrong), 40) << wrong;
-}
-
-TEST(Format2Test, ACrashWhileADirectoryIsChangedBackLosesNothing) {
-  Rig whole;
-  ASSERT_TRUE(whole.Open(2).ok() && whole.Append(1, 5).ok());
-  whole.Close();
-  const std::uint64_t before = whole.faults().operations();
-  ASSERT_EQ(whole.ChangeToFormat1(), absl::OkStatus());
-  CrashHereAndThere(50, whole.faults().operations() - before, [](const Crash& crash) {
-    Rig rig;
-    EXPECT_TRUE(rig.Open(2).ok());
-    EXPECT_TRUE(rig.Append(1, 5).ok());
-    rig.Close();
-    rig.faults().PowerOffAfter(crash.steps);
-    const absl::Status changed = rig.ChangeToFormat1();
-    EXPECT_TRUE(changed.ok() || rig.faults().is_off()) << changed;
-    rig.CutPower(crash.left, crash.seed);
-    absl::Status opened = rig.ChangeToFormat1();
-    if (opened.ok()) opened = rig.Open(1);
-    EXPECT_TRUE(opened.ok()) << opened << DataFault("a store cannot be opened after a crash");
-    if (!opened.ok()) return;
-    EXPECT_EQ(rig.store().format(), 1u);
-    std::string wrong;
-    EXPECT_EQ(WholeBatches(rig.store(), wrong), 5) << wrong << DataFault("acknowledged batches are missing");
-    EXPECT_TRUE(rig.Append(6, 7).ok());
-  });
+    EXPECT_EQ(WholeBatches(rig.store(), wrong), 30) << wrong << DataFault("acknowledged batches are missing");
+    EXPECT_TRUE(rig.Append(31, 32).ok());
+  }
 }
 
 TEST(Format2Test, ARebuiltIndexLeavesTagsThatStoredEventsWereGivenLater) {
   Rig rig;
-  ASSERT_TRUE(rig.Open(2).ok());
+  ASSERT_TRUE(rig.Open().ok());
   Batch batch;
   batch.appends = {{StreamOf(1), ExpectedRevision::Any(), {{"test.v1.Tagged", "", "x", {"tag"}}}}};
   ASSERT_TRUE(rig.store().Append(batch).ok());
@@ -197,14 +161,14 @@ TEST(Format2Test, ARebuiltIndexLeavesTagsThatStoredEventsWereGivenLater) {
   ASSERT_TRUE(rig.store().AddTags({{"tag", Position(2)}}).ok());
   rig.Close();
   std::ofstream(absl::StrCat(rig.path(), "/", internal::IndexDamage::kFileName)).close();
-  ASSERT_EQ(rig.Open(2), absl::OkStatus());
+  ASSERT_EQ(rig.Open(), absl::OkStatus());
   EXPECT_TRUE(rig.store().index_was_damaged());
   EXPECT_EQ(*rig.store().FindTag("tag"), Position(2));
 }
 
 TEST(Format2Test, TagsAreFoundWhereverTheirRunIs) {
   Rig rig(kSmallRuns);
-  ASSERT_TRUE(rig.Open(2).ok());
+  ASSERT_TRUE(rig.Open().ok());
   for (std::uint64_t n = 1; n <= 60; ++n) {
     Batch batch;
     batch.appends = {{StreamOf(n), ExpectedRevision::Any(), {{"test.v1.Tagged", "", "x"}}}};
@@ -218,21 +182,18 @@ TEST(Format2Test, TagsAreFoundWhereverTheirRunIs) {
     if (n % 25 == 0) {
       rig.Close();
       if (n == 50) std::ofstream(absl::StrCat(rig.path(), "/", internal::IndexDamage::kFileName)).close();
-      ASSERT_EQ(rig.Open(2), absl::OkStatus());
+      ASSERT_EQ(rig.Open(), absl::OkStatus());
       EXPECT_EQ(rig.store().index_was_damaged(), n == 50);
     }
   }
   ASSERT_EQ(rig.store().IngestAll(), absl::OkStatus());
   EXPECT_EQ(RowsOf(rig.store(), Family::kTags), 41);
-  rig.Close();
-  const absl::Status refused = rig.ChangeToFormat1();
-  EXPECT_EQ(refused.code(), absl::StatusCode::kFailedPrecondition) << refused;
 }
 
 // Ids above the highest one in the files are not looked for there.
 TEST(Format2Test, OutcomesAreFoundInWhateverOrderTheirIdsCome) {
   Rig rig(kSmallRuns);
-  ASSERT_TRUE(rig.Open(2).ok());
+  ASSERT_TRUE(rig.Open().ok());
   const auto id = [](std::uint64_t n) { return IdOf(n * 37 % 61); };  // 1 to 60, mixed
   std::vector<CommandId> all;
   for (std::uint64_t n = 1; n <= 60; ++n) all.push_back(id(n));
@@ -242,7 +203,7 @@ TEST(Format2Test, OutcomesAreFoundInWhateverOrderTheirIdsCome) {
     ASSERT_TRUE(rig.store().Append(batch).ok());
     if (n % 25 == 0) {
       rig.Close();
-      ASSERT_EQ(rig.Open(2), absl::OkStatus());
+      ASSERT_EQ(rig.Open(), absl::OkStatus());
     }
     const auto together = rig.store().FindOutcomes(all, Timestamp());
     ASSERT_TRUE(together.ok()) << together.status();
@@ -377,11 +338,6 @@ TEST(Format2Test, AMissingRowOfABatchIsDataLoss) {
   const absl::Status status = rig.Open();
   EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss);
   EXPECT_NE(status.ToString().find("batch 3"), std::string::npos) << status;
-}
-
-TEST(Format2Test, AnUnknownFormatIsRefused) {
-  Rig rig;
-  EXPECT_EQ(rig.Open(3).code(), absl::StatusCode::kInvalidArgument);
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ using testing::DataFault;
 
 constexpr internal::RunLimits kDamagedRuns = {.sealed_at = 16, .writers_wait = 32};
 constexpr int kInFiles = 20;  // batches
-constexpr int kBatches = 23;
+constexpr int kRepairBatches = 23;
 
 // A closed store whose first batches are in files.
 class DamagedRig : public Rig {
@@ -36,7 +36,7 @@ class DamagedRig : public Rig {
     EXPECT_EQ(Open(), absl::OkStatus());
     EXPECT_EQ(Append(1, kInFiles), absl::OkStatus());
     EXPECT_EQ(store().FlushAll(), absl::OkStatus());
-    EXPECT_EQ(Append(kInFiles + 1, kBatches), absl::OkStatus());
+    EXPECT_EQ(Append(kInFiles + 1, kRepairBatches), absl::OkStatus());
     std::vector<rocksdb::LiveFileMetaData> all;
     store().database().GetLiveFilesMetaData(&all);
     for (const rocksdb::LiveFileMetaData& file : all) {
@@ -69,18 +69,18 @@ void FlipBit(const std::string& path, std::uint64_t offset) {
 void CheckIsRepaired(DamagedRig& rig) {
   std::string wrong;
   ASSERT_EQ(rig.Open(), absl::OkStatus());
-  if (WholeBatches(rig.store(), wrong) != kBatches) {
+  if (WholeBatches(rig.store(), wrong) != kRepairBatches) {
     EXPECT_TRUE(absl::StrContains(wrong, "Open the store again")) << wrong << DataFault("a wrong answer");
     EXPECT_TRUE(rig.remembers_damage());
     ASSERT_EQ(rig.Open(), absl::OkStatus());
     EXPECT_TRUE(rig.store().index_was_damaged());
   }
-  EXPECT_EQ(WholeBatches(rig.store(), wrong), kBatches) << wrong;
+  EXPECT_EQ(WholeBatches(rig.store(), wrong), kRepairBatches) << wrong;
   EXPECT_FALSE(rig.remembers_damage());
-  ASSERT_EQ(rig.Append(kBatches + 1, kBatches + 10), absl::OkStatus());
+  ASSERT_EQ(rig.Append(kRepairBatches + 1, kRepairBatches + 10), absl::OkStatus());
   ASSERT_EQ(rig.Open(), absl::OkStatus());
   EXPECT_FALSE(rig.store().index_was_damaged());
-  EXPECT_EQ(WholeBatches(rig.store(), wrong), kBatches + 10) << wrong;
+  EXPECT_EQ(WholeBatches(rig.store(), wrong), kRepairBatches + 10) << wrong;
 }
 
 TEST(IndexRepairTest, AFlippedBitAnywhereInTheIndexIsRepaired) {
@@ -146,7 +146,7 @@ TEST(IndexRepairTest, DamagedOutcomesAreReportedAndNeverServed) {
     const absl::Status opened = rig.Open();
     EXPECT_TRUE(opened.ok() || absl::IsDataLoss(opened)) << opened;
     reported += opened.ok() ? 0 : 1;
-    for (int n = 1; n <= kBatches && opened.ok(); ++n) {
+    for (int n = 1; n <= kRepairBatches && opened.ok(); ++n) {
       const absl::StatusOr<std::optional<OutcomeRow>> outcome = rig.store().FindOutcome(IdOf(n), Timestamp());
       if (outcome.ok()) {
         ASSERT_TRUE(outcome->has_value()) << n << DataFault("an outcome is forgotten");

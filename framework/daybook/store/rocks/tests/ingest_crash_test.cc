@@ -1,4 +1,4 @@
-// Crashes at every step of sealing a run, writing its files and having RocksDB take them in. Format 2 only.
+// Crashes at every step of sealing a run, writing its files and having RocksDB take them in.
 #include <gtest/gtest.h>
 
 #include <string>

@@ -10,7 +10,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/store/internal/data_layout.h"
+#include "daybook/store/rocks/internal/log_folder.h"
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
+#include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/fault_file_system.h"
@@ -47,10 +50,24 @@ class KeptDirectoryTest : public ::testing::Test {
     EXPECT_EQ(std::system(unpack.c_str()), 0) << unpack;
   }
 
-  std::unique_ptr<RocksEventStore> Open(std::uint32_t format) {
-    auto store = RocksEventStore::Open({.path = path_, .format = format}, rocksdb::FileSystem::Default());
+  std::unique_ptr<RocksEventStore> Open() {
+    auto store = RocksEventStore::Open({.path = path_}, rocksdb::FileSystem::Default());
     EXPECT_TRUE(store.ok()) << store.status();
     return store.ok() ? *std::move(store) : nullptr;
+  }
+
+  // Does not convert the store.
+  std::vector<std::string> ReadLog() const {
+    return AllOf(*RocksEventReader::Open(path_).value()->ReadAll(Position(1)));
+  }
+
+  // Returns a data directory that has the log directly in "events".
+  std::string OldLayout() const {
+    const std::string data = directory_.path() + "/old";
+    std::filesystem::remove_all(data);
+    std::filesystem::create_directory(data);
+    std::filesystem::copy(path_, data + "/events");
+    return data;
   }
 
   // Every stream, in both directions, against a scan of the log.
@@ -71,14 +88,10 @@ class KeptDirectoryTest : public ::testing::Test {
   const std::string path_ = directory_.path() + "/events/0";
 };
 
-TEST_F(KeptDirectoryTest, HoldsTheSameInFormat2AndAfterGoingBack) {
-  std::unique_ptr<RocksEventStore> store = Open(1);
-  ASSERT_NE(store, nullptr);
-  const std::vector<std::string> log = AllOf(*store->ReadAll(Position(1)));
+TEST_F(KeptDirectoryTest, HoldsTheSameInFormat2) {
+  const std::vector<std::string> log = ReadLog();
   ASSERT_GT(log.size(), 100u);
-  store.reset();
-
-  store = Open(2);
+  const std::unique_ptr<RocksEventStore> store = Open();
   ASSERT_NE(store, nullptr);
   EXPECT_EQ(AllOf(*store->ReadAll(Position(1))), log);
   CheckStreams(*store, 100);
@@ -99,22 +112,12 @@ TEST_F(KeptDirectoryTest, HoldsTheSameInFormat2AndAfterGoingBack) {
   CheckStreams(*store, 100);
   ASSERT_EQ(store->IngestAll(), absl::OkStatus());
   CheckStreams(*store, 100);
-  store.reset();
-
-  ASSERT_EQ(ChangeToFormat1({.path = path_}), absl::OkStatus());
-  store = Open(1);
-  ASSERT_NE(store, nullptr);
-  EXPECT_EQ(store->format(), 1u);
-  CheckStreams(*store, 100);
-  const std::vector<std::string> back = AllOf(*store->ReadAll(Position(1)));
-  ASSERT_EQ(back.size(), log.size() + streams.size());
-  EXPECT_TRUE(std::equal(log.begin(), log.end(), back.begin()));
 }
 
 TEST_F(KeptDirectoryTest, HoldsTheSameAfterACrashAtAnyStepOfTheChange) {
   const std::string copy = directory_.path() + "/copy";
   const auto open = [&](const testing::FaultFileSystem& faults) {
-    return RocksEventStore::Open({.path = copy, .format = 2}, faults.file_system());
+    return RocksEventStore::Open({.path = copy}, faults.file_system());
   };
   const auto copy_anew = [&] {
     std::filesystem::remove_all(copy);
@@ -142,6 +145,41 @@ TEST_F(KeptDirectoryTest, HoldsTheSameAfterACrashAtAnyStepOfTheChange) {
     CheckStreams(**store, 100);
     EXPECT_FALSE((*store)->index_was_damaged());
   });
+}
+
+TEST_F(KeptDirectoryTest, MovesIntoItsPartitionsFolderDespiteACrashAtEveryStep) {
+  const std::vector<std::string> log = ReadLog();
+  bool is_done = false;
+  std::uint64_t steps = 0;
+  for (; !is_done; ++steps) {
+    SCOPED_TRACE(steps);
+    const std::string data = OldLayout();
+    testing::FaultFileSystem faults;
+    faults.PowerOffAfter(steps);
+    is_done = internal::MoveLogIntoPartitionFolder(data, faults.file_system()).ok();
+    ASSERT_TRUE(is_done || faults.is_off());
+    EXPECT_TRUE(internal::DataLayout::Read(data).has_log) << testing::DataFault("a service would start empty");
+    ASSERT_EQ(internal::MoveLogIntoPartitionFolder(data), absl::OkStatus());
+    EXPECT_EQ(internal::DataLayout::Read(data).logs, std::vector<std::string>{"events/0"});
+    EXPECT_EQ(std::distance(std::filesystem::directory_iterator(data + "/events"), {}), 1);
+    const auto store = OpenRocksEventStore({.path = data + "/events/0"});
+    ASSERT_TRUE(store.ok()) << store.status() << testing::DataFault("a moved store cannot be opened");
+    EXPECT_EQ(AllOf(*(*store)->ReadAll(Position(1))), log) << testing::DataFault("a moved store has changed");
+  }
+  EXPECT_GT(steps, 7U) << "each file is a step";
+}
+
+TEST_F(KeptDirectoryTest, IsNotMovedWhileItIsOpenOrOntoAnotherLog) {
+  const std::string data = OldLayout();
+  {
+    const auto open = OpenRocksEventStore({.path = data + "/events"});
+    ASSERT_TRUE(open.ok()) << open.status();
+    EXPECT_TRUE(absl::IsFailedPrecondition(internal::MoveLogIntoPartitionFolder(data)));
+    EXPECT_FALSE(std::filesystem::exists(data + "/events/0"));
+  }
+  std::filesystem::copy(path_, data + "/events/0");
+  EXPECT_TRUE(absl::IsFailedPrecondition(internal::MoveLogIntoPartitionFolder(data)));
+  EXPECT_TRUE(OpenRocksEventStore({.path = data + "/events"}).ok());
 }
 
 }  // namespace

@@ -199,7 +199,7 @@ TEST(LogRewriteTest, ALogOfTheFirstReleaseIsRewritten) {
       absl::StrCat("tar -xzf " DAYBOOK_KEPT_DIR "/one-process/data.tar.gz -C '", directory.path(), "'");
   ASSERT_EQ(std::system(unpack.c_str()), 0) << unpack;  // NOLINT(concurrency-mt-unsafe)
   const std::string path = directory.path() + "/events/0";
-  auto store = internal::RocksEventStore::Open({.path = path, .format = 2}, rocksdb::FileSystem::Default()).value();
+  auto store = internal::RocksEventStore::Open({.path = path}, rocksdb::FileSystem::Default()).value();
   LogText expected = TextOf(*store);
   std::string data;
   std::string type;

@@ -11,7 +11,6 @@
 
 #include "daybook/store/rocks/internal/format.h"
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
-#include "daybook/store/rocks/tests/tested_format.h"
 #include "daybook/testing/fake_clock.h"
 #include "daybook/testing/temporary_directory.h"
 
@@ -29,7 +28,6 @@ class RocksEventStoreTest : public ::testing::Test {
     options_.path = directory_.path() + "/0";
     options_.clock = &clock_;
     options_.outcome_retention = absl::Hours(1);
-    options_.format = kTestedFormat;
   }
 
   absl::Status Open() {

@@ -167,8 +167,7 @@ TEST(RocksFaultsTest, GoesRedIfAFailedSyncIsSwallowed) {
 // A flipped bit of a snapshot: there is none then, or the right one, and a replay is always right.
 std::string CheckADamagedSnapshotIsNotServed() {
   const testing::TemporaryDirectory directory;
-  auto opened = internal::RocksEventStore::Open({.path = directory.path() + "/0", .format = kTestedFormat},
-                                                rocksdb::FileSystem::Default());
+  auto opened = internal::RocksEventStore::Open({.path = directory.path() + "/0"}, rocksdb::FileSystem::Default());
   if (!opened.ok()) return opened.status().ToString();
   internal::RocksEventStore& store = **opened;
   if (const auto appended = store.Append(BatchOf(1)); !appended.ok()) return appended.status().ToString();
@@ -252,8 +251,7 @@ class LogRig {
     std::ofstream(copy + "/" + log_, std::ios::binary | std::ios::trunc) << log;
     if (mark == Mark::kLost) std::filesystem::remove(copy + "/" + internal::CommittedMark::kFileName);
     FaultFileSystem quick;  // syncs cost nothing
-    absl::StatusOr<std::unique_ptr<EventStore>> store =
-        OpenRocksEventStoreOn(quick.file_system(), {.path = copy, .format = kTestedFormat});
+    absl::StatusOr<std::unique_ptr<EventStore>> store = OpenRocksEventStoreOn(quick.file_system(), {.path = copy});
     if (!store.ok()) return store.status();
     std::string wrong;
     const int batches = WholeBatches(**store, wrong);

@@ -1,4 +1,4 @@
-// Write-ahead logs that are used again. Format 2 only.
+// Write-ahead logs that are used again.
 #include "daybook/store/rocks/internal/spare_logs.h"
 
 #include <gtest/gtest.h>

@@ -27,7 +27,6 @@
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
-#include "daybook/store/rocks/tests/tested_format.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/seeded_bug.h"
 #include "daybook/testing/temporary_directory.h"
@@ -79,9 +78,9 @@ class ManyStreamsTest : public ::testing::Test {
 
   void Open(std::uint64_t directory_bytes) {
     store_.reset();
-    auto store = internal::RocksEventStore::Open(
-        {.path = folder_.path() + "/0", .format = kTestedFormat, .stream_directory_bytes_max = directory_bytes},
-        rocksdb::FileSystem::Default(), {.sealed_at = 2000, .writers_wait = 8000});
+    auto store =
+        internal::RocksEventStore::Open({.path = folder_.path() + "/0", .stream_directory_bytes_max = directory_bytes},
+                                        rocksdb::FileSystem::Default(), {.sealed_at = 2000, .writers_wait = 8000});
     ASSERT_EQ(store.status(), absl::OkStatus());
     store_ = *std::move(store);
   }

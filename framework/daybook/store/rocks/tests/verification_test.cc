@@ -42,7 +42,7 @@ class VerificationTest : public ::testing::Test {
     ASSERT_TRUE(store_->Append(BatchOf(kBatches + 1)).ok());
   }
   void Open() {
-    auto store = RocksEventStore::Open({.path = path_, .format = kTestedFormat}, rocksdb::FileSystem::Default());
+    auto store = RocksEventStore::Open({.path = path_}, rocksdb::FileSystem::Default());
     ASSERT_TRUE(store.ok()) << store.status();
     store_ = *std::move(store);
   }

@@ -526,6 +526,10 @@ std::shared_ptr<void> internal::InstanceAccess::Watch(Instance& instance, runtim
   return instance.progress_->Watch(std::move(work));
 }
 
+absl::Status internal::InstanceAccess::CheckProtocols(const Instance& instance) {
+  return instance.peers_->CheckProtocols();
+}
+
 bool internal::InstanceAccess::NeedsRestart(const Instance& instance) {
   return instance.watch_->contact().is_reached && instance.watch_->findings().loss.empty() &&
          instance.guard_->needs_restart(instance.address_);

@@ -162,7 +162,7 @@ class Instance {
   void RefuseCommands(const absl::Status& why);
 
   // Internal to the framework: asks all instances to pause their commits, for a backup. The pause ends by itself, after
-  // two seconds at most. Unreachable peers, and those of release 0.3.0 or older, do not pause.
+  // two seconds at most. Unreachable peers do not pause.
   void RequestPause(absl::Duration time) const;
 
   // Internal to the framework: `stopped` returns the to-do lists that have stopped. While there are any, this instance

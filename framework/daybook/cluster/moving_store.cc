@@ -154,8 +154,6 @@ absl::StatusOr<std::optional<std::string>> MovingStore::FindInputPosition(std::s
   query.set_partition(peers_.partition.value());
   query.mutable_input()->assign(source);
   const absl::StatusOr<internal::LogPage> reply = peers_.logs->Query(query);
-  // During an upgrade, callers do without it, as they did in that release.
-  if (reply.status() == internal::LeaderTooOld(peers_.partition)) return peers_.remote->FindInputPosition(source);
   DAYBOOK_RETURN_IF_ERROR(reply.status());
   std::optional<std::string> value = (*reply)->has_input() ? std::optional((*reply)->input()) : std::nullopt;
   // These never change in a cluster, and are read on threads that must not block.

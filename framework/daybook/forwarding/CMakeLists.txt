@@ -9,7 +9,8 @@ daybook_add_protos(daybook_forwarding_proto GRPC ROOT ${PROJECT_SOURCE_DIR}/prot
 daybook_module(forwarding
   HEADERS command_links.h command_server.h copy_state.h folder_copy.h remote_copy.h
   SOURCES command_links.cc command_server.cc folder_copy.cc internal/channel.cc internal/copy_reading.cc
-          internal/folder_service.cc internal/log_name.cc internal/page_writer.cc internal/wire.cc remote_copy.cc
+          internal/folder_service.cc internal/log_name.cc internal/page_writer.cc internal/protocol.cc
+          internal/wire.cc remote_copy.cc
           $<TARGET_OBJECTS:daybook_forwarding_proto>
   PUBLIC daybook::bus_runtime daybook::runtime
   PRIVATE daybook::grpc gRPC::grpc++ protobuf::libprotobuf absl::synchronization)
@@ -18,5 +19,8 @@ target_include_directories(daybook_forwarding SYSTEM PRIVATE
 add_dependencies(daybook_forwarding daybook_forwarding_proto)
 
 if(DAYBOOK_BUILD_TESTS)
-  daybook_test(forwarding_test SOURCES tests/command_links_test.cc DEPS daybook::forwarding daybook::testing)
+  daybook_test(forwarding_test SOURCES tests/command_links_test.cc tests/protocol_test.cc
+    DEPS daybook::forwarding daybook::grpc daybook::testing gRPC::grpc++)
+  target_include_directories(forwarding_test SYSTEM PRIVATE
+    $<TARGET_PROPERTY:daybook_forwarding_proto,INTERFACE_INCLUDE_DIRECTORIES>)
 endif()

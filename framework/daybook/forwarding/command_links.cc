@@ -16,6 +16,7 @@
 #include "daybook/base/status.h"
 #include "daybook/forwarding/internal/channel.h"
 #include "daybook/forwarding/internal/log_name.h"
+#include "daybook/forwarding/internal/protocol.h"
 #include "daybook/forwarding/internal/wire.h"
 #include "daybook/grpc/status.h"
 #include "daybook/v1/forwarding.grpc.pb.h"
@@ -53,11 +54,6 @@ absl::Status ErrorOfEnded(const std::string& address, const ::grpc::Status& ende
   if (ReasonOf(status) != "WRONG_CLUSTER") return Broken(address, ended.error_message());
   // The server has read no command, so they can wait for the real leader.
   return WithReason(absl::UnavailableError(absl::StrCat(address, ": ", status.message())), "NOT_OWNER");
-}
-
-template <class Response>
-void TakeTimelines(const CommandLinksOptions& options, const Response& response) {
-  if (response.has_timelines() && options.on_timelines) options.on_timelines(response.timelines());
 }
 
 // One call to an owner, which lasts until it breaks. Commands that come while others are being written leave together.
@@ -103,6 +99,7 @@ class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1:
     is_writing_ = true;
     written_.Swap(&next_.front());
     next_.pop_front();
+    written_.set_protocol(kProtocol);
     if (options_.clock != nullptr) written_.set_now_us(options_.clock->Now().micros());
     if (options_.session_of) written_.set_session(options_.session_of(address_));
     StartWrite(&written_);
@@ -122,7 +119,6 @@ class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1:
       return;
     }
     if (options_.clock != nullptr) options_.clock->SetForward(Timestamp::FromMicros(answers_.now_us()));
-    TakeTimelines(options_, answers_);
     for (const v1::ForwardedAnswer& answer : answers_.answers()) {
       std::optional<Open> open = Take(answer.number());
       if (open) open->done(FromWire(answer, open->id));
@@ -216,6 +212,7 @@ class CommandLinks::Link {
   }
 
   void Execute(const runtime::CommandMessage& command, runtime::OutcomeHandler done) ABSL_LOCKS_EXCLUDED(mu_) {
+    if (absl::Status known = CheckPeer(); !known.ok()) return done(std::move(known));
     FollowSession();
     {
       absl::MutexLock lock(&mu_);
@@ -247,11 +244,14 @@ class CommandLinks::Link {
     if (stream != nullptr) stream->Cancel();
   }
 
-  absl::Status Describe(const v1::DescribeCopiesRequest& request, absl::Duration timeout, v1::Copies& response) {
+  absl::Status Describe(v1::DescribeCopiesRequest request, absl::Duration timeout, v1::Copies& response) {
+    request.set_protocol(kProtocol);
     ::grpc::ClientContext context;
     NameLog(options_, context);
     SetTimeout(timeout, context);
-    return ReconnectIfMisdirected(stub()->DescribeCopies(&context, request, &response));
+    DAYBOOK_RETURN_IF_ERROR(ReconnectIfMisdirected(stub()->DescribeCopies(&context, request, &response)));
+    LearnProtocol(response, timeout);
+    return CheckPeer();
   }
 
   absl::StatusOr<std::vector<CopyState>> DescribeCopies(const v1::PeerReport& ours, absl::Duration timeout,
@@ -259,14 +259,13 @@ class CommandLinks::Link {
     v1::DescribeCopiesRequest request;
     *request.mutable_report() = ours;
     v1::Copies answer;
-    DAYBOOK_RETURN_IF_ERROR(Describe(request, timeout, answer));
+    DAYBOOK_RETURN_IF_ERROR(Describe(std::move(request), timeout, answer));
     const std::string& responder = answer.report().address();
     if (!ours.address().empty() && !responder.empty() && responder != address_) {
       Reconnect();
       return absl::UnavailableError(absl::StrCat("the address leads to another instance, which announces ", responder));
     }
     theirs = answer.report();
-    TakeTimelines(options_, answer);
     std::vector<CopyState> copies;
     for (const v1::Copies::Copy& told : answer.copies()) {
       copies.push_back({told.lag(), told.error().empty() ? absl::OkStatus() : absl::InternalError(told.error()),
@@ -276,17 +275,34 @@ class CommandLinks::Link {
   }
 
   absl::Status Read(v1::ReadRequest question, absl::Duration timeout, v1::ReadAnswer& answer) {
+    DAYBOOK_RETURN_IF_ERROR(CheckPeer());
     FollowSession();
     if (options_.session_of) question.set_session(options_.session_of(address_));
+    return ReconnectIfMisdirected(SendRead(question, timeout, answer));
+  }
+
+  absl::Status CheckPeer() const { return CheckProtocol(protocol_); }
+
+ private:
+  ::grpc::Status SendRead(const v1::ReadRequest& question, absl::Duration timeout, v1::ReadAnswer& answer) {
     ::grpc::ClientContext context;
     SetTimeout(timeout, context);
     NameLog(options_, context);
-    DAYBOOK_RETURN_IF_ERROR(ReconnectIfMisdirected(stub()->Read(&context, question, &answer)));
-    TakeTimelines(options_, answer);
-    return absl::OkStatus();
+    return stub()->Read(&context, question, &answer);
   }
 
- private:
+  // A command side that cannot tell now is asked again at the next poll.
+  void LearnProtocol(const v1::Copies& response, absl::Duration timeout) {
+    const std::uint64_t session = response.command_side().session();
+    if (session != 0 && session == session_of_protocol_) return;
+    const absl::StatusOr<std::uint32_t> protocol =
+        ProtocolOf(response, [&](const v1::ReadRequest& question, v1::ReadAnswer& answer) {
+          return rpc::FromGrpc(SendRead(question, timeout, answer));
+        });
+    protocol_ = protocol.value_or(kProtocol);
+    if (protocol.ok()) session_of_protocol_ = session;
+  }
+
   std::shared_ptr<Stub> NewStub() const {
     return v1::Forwarding::NewStub(
         ::grpc::CreateCustomChannel(address_, credentials_.channel, ChannelArgumentsOfInstances()));
@@ -311,6 +327,8 @@ class CommandLinks::Link {
   const CommandLinksOptions& options_;
   const Credentials& credentials_;
   std::atomic<std::uint64_t> session_ = 0;
+  std::atomic<std::uint32_t> protocol_ = kProtocol;  // the peer's, once it is known
+  std::atomic<std::uint64_t> session_of_protocol_ = 0;
   absl::Mutex mu_;
   std::shared_ptr<Stub> stub_ ABSL_GUARDED_BY(mu_);
   absl::Duration connected_at_ ABSL_GUARDED_BY(mu_) = MonotonicNow();
@@ -369,6 +387,7 @@ std::unique_ptr<PendingFetch> CommandLinks::Fetch(const std::string& address, co
 absl::StatusOr<std::string> CommandLinks::Ask(const std::string& address, const std::string& subject,
                                               const std::string& body, absl::Duration timeout,
                                               const std::stop_token& stop) {
+  DAYBOOK_RETURN_IF_ERROR(LinkTo(address).CheckPeer());
   v1::PeerRequest request;
   request.set_subject(subject);
   request.set_body(body);

@@ -36,9 +36,6 @@ struct CommandLinksOptions {
   std::optional<TlsFiles> tls;
   // Is set forward to the times of the others, and tells them its own. nullptr: no times are exchanged.
   RisingClock* clock = nullptr;
-  // Gets the timelines that come with a response (CommandServerOptions::timelines), before the response is used. Called
-  // from any thread. May be empty.
-  std::function<void(const std::string& timelines)> on_timelines = nullptr;
   // Returns the session that the server at an address must have to accept commands and reads; 0 = any. Called from any
   // thread. May be empty.
   std::function<std::uint64_t(const std::string& address)> session_of = nullptr;
@@ -57,7 +54,8 @@ class PendingFetch {
 };
 
 // Connections to the other instances, one for each address, over gRPC. Each is opened when it is needed, and again
-// after it breaks.
+// after it breaks. Once a poll has shown that an instance is too old, its polls, commands and reads fail with
+// kUnavailable, reason PEER_TOO_OLD.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto links, CommandLinks::Open({.tls = tls}));
 //   links->Execute("10.0.0.2:7000", std::move(command), done);
@@ -80,9 +78,9 @@ class CommandLinks final : public runtime::CommandCarrier {
   absl::Status Read(const std::string& address, const v1::ReadRequest& question, absl::Duration timeout,
                     v1::ReadAnswer& answer);
 
-  // Internal to the framework: like DescribeCopies, with the whole response. It does not call on_timelines.
+  // Internal to the framework: like DescribeCopies, with the whole response.
   absl::Status Describe(const std::string& address, absl::Duration timeout, v1::Copies& response);
-  // Internal to the framework: like DescribeCopies, and exchanges reports. An older release leaves `theirs` empty.
+  // Internal to the framework: like DescribeCopies, and exchanges reports.
   absl::StatusOr<std::vector<CopyState>> ExchangeReports(const std::string& address, const v1::PeerReport& ours,
                                                          absl::Duration timeout, v1::PeerReport& theirs);
   // Internal to the framework: starts to fetch stored events. The links must outlive the result.

@@ -21,6 +21,7 @@
 #include "daybook/forwarding/internal/copy_reading.h"
 #include "daybook/forwarding/internal/folder_service.h"
 #include "daybook/forwarding/internal/log_name.h"
+#include "daybook/forwarding/internal/protocol.h"
 #include "daybook/forwarding/internal/wire.h"
 #include "daybook/grpc/server.h"
 #include "daybook/grpc/status.h"
@@ -39,13 +40,6 @@ struct Served {
   absl::Status CheckSession(std::uint64_t expected) const {
     if (expected == 0 || expected == session) return absl::OkStatus();
     return WithReason(absl::UnavailableError("the command service has restarted"), "COMMAND_SERVICE_AWAY");
-  }
-
-  // A caller with a session already has its timelines.
-  template <class Response>
-  void AddTimelines(std::uint64_t callers_session, Response& response) const {
-    if (callers_session != 0 || !options.timelines) return;
-    if (std::optional<std::string> timelines = options.timelines()) response.set_timelines(*std::move(timelines));
   }
 
   CommandServerOptions options;
@@ -105,7 +99,6 @@ class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::F
     {
       absl::MutexLock lock(&mu_);
       open_ += static_cast<std::size_t>(commands_.commands_size());
-      callers_session_ = commands_.session();
     }
     {
       const runtime::CommandBatch together(served_.partition);
@@ -116,6 +109,8 @@ class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::F
 
   void Execute(const v1::ForwardedCommand& wire) {
     const std::uint64_t number = wire.number();
+    if (const absl::Status known = CheckProtocol(ProtocolOf(commands_, wire)); !known.ok())
+      return Answer(number, known);
     absl::StatusOr<runtime::CommandMessage> read = FromWire(wire, ToAbslTime(Clock::System().Now()));
     if (!read.ok()) return Answer(number, std::move(read).status());
     if (const absl::Status same = served_.CheckSession(commands_.session()); !same.ok()) return Answer(number, same);
@@ -149,7 +144,6 @@ class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::F
     written_.Swap(&next_);
     next_.Clear();
     if (clock_ != nullptr) written_.set_now_us(clock_->Now().micros());
-    served_.AddTimelines(callers_session_, written_);
     StartWrite(&written_);
   }
 
@@ -175,7 +169,6 @@ class Call final : public ::grpc::ServerBidiReactor<v1::ForwardedCommands, v1::F
   v1::ForwardedCommands commands_;  // being read
 
   absl::Mutex mu_;
-  std::uint64_t callers_session_ ABSL_GUARDED_BY(mu_) = 0;
   bool is_read_ ABSL_GUARDED_BY(mu_) = false;  // to the end
   bool is_cut_ ABSL_GUARDED_BY(mu_) = false;   // nobody reads the answers
   bool is_writing_ ABSL_GUARDED_BY(mu_) = false;
@@ -199,10 +192,12 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
 
   ::grpc::ServerUnaryReactor* DescribeCopies(::grpc::CallbackServerContext* context,
                                              const v1::DescribeCopiesRequest* request, v1::Copies* answer) override {
-    const ::grpc::Status same = CheckLog(served_.options.check_log, *context);
-    if (same.ok()) Describe(*request, *answer);
+    ::grpc::Status accepted = CheckLog(served_.options.check_log, *context);
+    const absl::Status known = CheckProtocol(ProtocolOf(*request));
+    if (accepted.ok() && !known.ok()) accepted = rpc::ToGrpc(known, "daybook");
+    if (accepted.ok()) Describe(*request, *answer);
     ::grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    reactor->Finish(same);
+    reactor->Finish(accepted);
     return reactor;
   }
 
@@ -220,7 +215,6 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
                       v1::ReadAnswer* answer) override {
     if (::grpc::Status same = CheckLog(served_.options.check_log, *context); !same.ok()) return same;
     const absl::Status read = ReadReplica(WithinRetention(*question), *answer);
-    served_.AddTimelines(question->session(), *answer);
     return read.ok() ? ::grpc::Status::OK : rpc::ToGrpc(read, "daybook");
   }
 
@@ -242,7 +236,7 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
       told.set_error(std::string(copy.health.message()));
       told.set_kind(static_cast<v1::Copies::Copy::Kind>(copy.kind));
     }
-    served_.AddTimelines(0, answer);
+    answer.set_protocol(kProtocol);
     if (served_.options.describe) {
       served_.options.describe(*answer.mutable_command_side());
       answer.mutable_command_side()->set_session(served_.session);

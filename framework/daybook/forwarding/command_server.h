@@ -41,9 +41,6 @@ struct CommandServerOptions {
   // The copy of a partition, which instances without one may read (remote_copy.h). Null: there is none here. It is
   // needed until the pointer is gone. Called from any thread; empty: there is none of any.
   std::function<std::shared_ptr<store::EventStore>(PartitionId partition)> copy_of;
-  // The timelines of the only log, as text. They are sent with every response, for CommandLinksOptions::on_timelines.
-  // Called from any thread. Empty, or nullopt: none are sent.
-  std::function<std::optional<std::string>()> timelines = nullptr;
   // Internal to the framework. Set if the callers are query services: fills in everything but the session. Called from
   // any thread.
   std::function<void(v1::CommandSide&)> describe = nullptr;

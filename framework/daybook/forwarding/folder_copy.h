@@ -38,7 +38,7 @@ struct FolderCopyOptions {
 struct FolderPiece {
   std::string_view path;  // of the file, within the folder
   std::string_view bytes;
-  std::uint64_t folder_bytes = 0;  // of all files together; 0 = unknown
+  std::uint64_t folder_bytes = 0;  // of all files together
 };
 
 // Copies the folder that another instance makes (CommandServerOptions::make_folder). `take` gets the pieces of one file

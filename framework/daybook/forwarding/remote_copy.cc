@@ -6,7 +6,6 @@
 #include "daybook/base/check.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/forwarding/internal/copy_reading.h"
 #include "daybook/v1/forwarding.pb.h"
 
 namespace daybook::forwarding {
@@ -35,12 +34,7 @@ absl::Status RemoteCopy::Asked::Read(const v1::ReadRequest& question, v1::ReadAn
   sent.set_partition(partition.value());
   absl::Status read = address.empty() ? absl::UnavailableError("its leader is not known")
                                       : links->Read(address, sent, kAnswerTimeout, answer);
-  if (read.ok() && question.has_events()) return CheckAbsent(question, answer);
-  if (ReasonOf(read) == "PLACEMENT_DIFFERS") return read;
-  if (absl::IsUnimplemented(read)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the instance at ", address, " is of a release without --copies: update it, or send the command there"));
-  }
+  if (ReasonOf(read) == "PLACEMENT_DIFFERS" || ReasonOf(read) == "PEER_TOO_OLD") return read;
   if (!absl::IsUnavailable(read) && !absl::IsDeadlineExceeded(read) && !absl::IsCancelled(read)) return read;
   if (place.is_wrong) place.is_wrong();
   DAYBOOK_RETURN_IF_ERROR(place.if_silent);
@@ -48,14 +42,6 @@ absl::Status RemoteCopy::Asked::Read(const v1::ReadRequest& question, v1::ReadAn
   return WithReason(absl::UnavailableError(absl::StrCat("this instance has no replica of partition ", partition.value(),
                                                         ", and cannot reach its leader. Try again later")),
                     "LINK_BROKEN");
-}
-
-absl::Status RemoteCopy::Asked::CheckAbsent(const v1::ReadRequest& question, const v1::ReadAnswer& answer) const {
-  if (!place.is_elsewhere || !answer.events().empty() || answer.is_placed_here()) return absl::OkStatus();
-  const std::optional<StreamId> stream = StreamId::Parse(question.events().stream());
-  if (!stream) return absl::OkStatus();
-  DAYBOOK_ASSIGN_OR_RETURN(const bool is_elsewhere, place.is_elsewhere(*stream));
-  return is_elsewhere ? PlacementDiffers(stream->category()) : absl::OkStatus();
 }
 
 absl::Status RemoteCopy::Asked::NeedsCopy() const {

@@ -22,9 +22,6 @@ struct CopyPlace {
   std::function<std::string()> address;       // "" = nobody knows
   std::function<void()> is_wrong = nullptr;   // is called when the instance there does not answer, or has no copy
   absl::Status if_silent = absl::OkStatus();  // the error in that case; OK = LINK_BROKEN
-  // Returns whether another partition has a stream. It is called if the stream has no events here, and the instance
-  // does not confirm that this is its partition.
-  std::function<absl::StatusOr<bool>(const StreamId&)> is_elsewhere = nullptr;
 };
 
 // A partition as another instance has it, for an instance without a copy: single streams and outcomes. What concerns
@@ -65,7 +62,6 @@ class RemoteCopy final : public store::EventStore {
   // Cursors have it, too.
   struct Asked {
     absl::Status Read(const v1::ReadRequest& question, v1::ReadAnswer& answer) const;
-    absl::Status CheckAbsent(const v1::ReadRequest& question, const v1::ReadAnswer& answer) const;
     absl::Status NeedsCopy() const;
 
     std::shared_ptr<CommandLinks> links;

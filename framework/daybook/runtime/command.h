@@ -35,12 +35,10 @@ struct CallerRights {
   std::vector<std::string> writable;
   std::vector<std::string> readable = {};
   bool reads_all = false;
-  bool is_unknown = false;  // an instance of an earlier release has forwarded the command
   bool writes_all = false;
   std::string name = {};
   std::vector<std::string> roles = {};
   bool has_all_roles = false;
-  bool are_roles_unknown = false;  // release 0.4.0 has forwarded the command
 };
 
 // Everything about a command besides what it asks for. Thread safety: a value type.

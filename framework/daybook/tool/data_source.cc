@@ -111,7 +111,7 @@ class Checkpoint : public DataSource {
   absl::StatusOr<std::string> CatchUp() override {
     const absl::StatusOr<boost::json::value> response =
         AskAdminForJson(address_, http::Method::kPost, CheckpointTarget(directory()) + "/catch_up", kCheckpointMax);
-    if (absl::IsNotFound(response.status())) return std::string();  // it is not in a cluster, or of an earlier release
+    if (absl::IsNotFound(response.status())) return std::string();  // it is not in a cluster
     DAYBOOK_RETURN_IF_ERROR(response.status());
     const boost::json::value* const cause = response->as_object().if_contains("cause");
     if (const boost::json::value* const files = response->as_object().if_contains("peer_files")) {

@@ -55,10 +55,6 @@ absl::StatusOr<json::object> ReadList(const std::string& address) {
   std::string target = first;
   while (true) {
     absl::StatusOr<json::value> page = AskAdminForJson(address, http::Method::kGet, target);
-    if (absl::IsNotFound(page.status()) && letters.empty()) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("the service at ", address, " has no dead-letter endpoint: it runs an earlier release"));
-    }
     DAYBOOK_RETURN_IF_ERROR(page.status());
     json::array& some = page->at("letters").as_array();
     for (json::value& letter : some) letters.push_back(std::move(letter));

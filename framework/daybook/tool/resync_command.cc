@@ -67,8 +67,7 @@ absl::Status RunResync(const std::vector<std::string>& arguments, std::ostream& 
   const absl::Status begun = AskAdminForJson(address, http::Method::kPost, "/resync").status();
   if (absl::IsNotFound(begun)) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "the service at ", address,
-        " reads no database over topics, or runs an earlier release. Give the --admin_address of the gateway"));
+        "the service at ", address, " reads no database over topics. Give the --admin_address of the gateway"));
   }
   DAYBOOK_RETURN_IF_ERROR(begun);
   DAYBOOK_ASSIGN_OR_RETURN(const boost::json::value done, AwaitResync(address));

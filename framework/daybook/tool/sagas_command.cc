@@ -77,7 +77,7 @@ absl::StatusOr<std::vector<std::string>> ProcessNames(const Arguments& call) {
       "--name=", *name, ": the service has only these: ", names.empty() ? "none" : absl::StrJoin(names, ", ")));
 }
 
-// Returns whether the service has asked the leaders of all partitions. Earlier releases never do.
+// Returns whether the service has asked the leaders of all partitions.
 bool HasAllLeaders(const json::value& response) { return response.as_object().contains("has_all_leaders"); }
 
 // Without this warning, an instance that leads nothing would seem to report a healthy cluster.

@@ -276,6 +276,8 @@ class ClusterExtension final : public app::Extension, public app::internal::Stor
     DAYBOOK_RETURN_IF_ERROR(internal::ServeClusterBackups(
         internal::BackupSourceOf(instance, options_.journal, replicas_, kafka_), engine, *log_, host));
     host.health().AddCheck("cluster", [&instance] { return instance.health(); });
+    host.health().AddCheck("peers",
+                           [&instance] { return cluster::internal::InstanceAccess::CheckProtocols(instance); });
     host.health().AddCheck("isolated", [&instance] { return instance.isolation(); });
     host.health().AddCheck("process_managers", [&instance] { return instance.admission(); });
     host.health().AddCheck("replicas", [&instance] { return instance.share_readiness(); });

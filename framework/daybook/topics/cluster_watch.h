@@ -2,14 +2,12 @@
 #define DAYBOOK_TOPICS_CLUSTER_WATCH_H_
 
 #include <map>
-#include <memory>
 #include <string>
 #include <thread>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/cluster/instance.h"
-#include "daybook/forwarding/command_links.h"
 #include "daybook/topics/cluster_report.h"
 
 namespace daybook::topics {
@@ -21,9 +19,6 @@ class ClusterWatch {
  public:
   // The instance outlives it.
   explicit ClusterWatch(const cluster::Instance& instance);
-  // The links are not used, because the instance polls its peers itself.
-  ClusterWatch(const cluster::Instance& instance, std::unique_ptr<forwarding::CommandLinks> /*links*/)
-      : ClusterWatch(instance) {}
 
   // What operators are shown. Does not wait.
   ClusterView Look() const ABSL_LOCKS_EXCLUDED(mu_);

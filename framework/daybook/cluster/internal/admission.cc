@@ -57,7 +57,8 @@ absl::Status Admission::Check(const v1::Share& own, const Shares& all, Heard hea
 }
 
 void Admission::Admit(const v1::Share& own) {
-  if (std::exchange(is_admitted_, true) || file_.empty()) return;
+  is_admitted_ = true;
+  if (file_.empty()) return;
   const std::set<std::string> processes(own.processes().begin(), own.processes().end());
   if (recorded_ == processes) return;
   const absl::Status written = daybook::internal::ReplaceFile(file_, absl::StrJoin(processes, "\n") + "\n");

@@ -26,10 +26,9 @@ class Admission {
   // `all` includes `own`. kUnavailable: the requirements are not known yet. kFailedPrecondition, reason
   // PROCESS_MANAGER_MISSING: it lacks a manager.
   absl::Status Check(const v1::Share& own, const Shares& all, Heard heard);
-  // Admits it without a check.
-  void Admit(const v1::Share& own);
 
  private:
+  void Admit(const v1::Share& own);
   bool IsBeingAdded(const std::string& process, const Shares& all) const;
 
   const std::string file_;

@@ -10,6 +10,8 @@ namespace daybook::cluster::internal {
 
 // What the framework needs of an instance, beyond its public methods. Thread safety: as Instance.
 struct InstanceAccess {
+  // As Peers::CheckProtocols.
+  static absl::Status CheckProtocols(const Instance& instance);
   // As ProgressWatch::Watch. The result may outlive the instance.
   static std::shared_ptr<void> Watch(Instance& instance, runtime::internal::LeaderWork work);
   // As ReplicaGuard::needs_restart.

@@ -23,11 +23,6 @@ constexpr std::uint64_t kPollBytesMax = 8 << 20;
 constexpr absl::Duration kRecentPageLifetime = absl::Seconds(1);
 constexpr std::size_t kRecentPagesMax = 8;
 
-absl::Status ErrorOfCall(PartitionId partition, const absl::Status& status) {
-  if (!absl::IsUnimplemented(status)) return PartitionUnavailable(partition, "its leader does not respond");
-  return LeaderTooOld(partition);
-}
-
 absl::Status ErrorOfReply(PartitionId partition, const v1::LogReply& reply) {
   const absl::Status status(static_cast<absl::StatusCode>(reply.code()), reply.error());
   if (absl::IsUnavailable(status)) return PartitionUnavailable(partition, "its last known leader cannot serve it");
@@ -41,10 +36,6 @@ absl::Status PartitionUnavailable(PartitionId partition, absl::string_view cause
       absl::StrCat("Partition ", partition.value(), " is unavailable: this instance has no replica of it, and ", cause,
                    ". Try again later.");
   return WithRetryAfter(WithReason(absl::UnavailableError(message), "PARTITION_UNAVAILABLE"), absl::Seconds(1));
-}
-
-absl::Status LeaderTooOld(PartitionId partition) {
-  return PartitionUnavailable(partition, "its leader runs an earlier release, and must be upgraded");
 }
 
 // One call to a peer. Its first queries ask for the ends, and the others for pages.
@@ -183,8 +174,7 @@ forwarding::CopyPlace PeerLogs::ResponsiveLeader(PartitionId partition) {
   forwarding::CopyPlace place;
   place.address = [self = shared_from_this(), partition] {
     const std::string address = self->SourceOf(partition);
-    const absl::Status failure = self->FailureAt(partition, address);
-    return failure.ok() || failure == LeaderTooOld(partition) ? address : "";  // that release serves streams
+    return self->FailureAt(partition, address).ok() ? address : "";
   };
   place.is_wrong = [self = shared_from_this(), partition] {
     self->NoteFailedRead(partition);
@@ -202,7 +192,7 @@ absl::StatusOr<LogPage> PeerLogs::Query(const v1::LogQuery& query) {
   *queries.add_queries() = query;
   queries.set_barrier_wait_ms(kQueryBarrierWaitMs);
   absl::StatusOr<LogPage> page = Call(address, std::move(queries), kQueryTimeout).front();
-  if (!page.ok() && page.status() != LeaderTooOld(partition)) NoteFailedRead(partition);
+  if (!page.ok()) NoteFailedRead(partition);
   return page;
 }
 
@@ -372,7 +362,6 @@ void PeerLogs::Complete(PageRequest& request, const absl::StatusOr<LogPage>& pag
 std::vector<absl::StatusOr<LogPage>> PeerLogs::Call(const std::string& address, v1::LogQueries queries,
                                                     absl::Duration timeout) {
   v1::ReadRequest request;
-  request.set_partition(queries.queries(0).partition());  // an earlier release checks it before the question
   queries.set_build(options_.build);
   *request.mutable_logs() = std::move(queries);
   const absl::Duration begun = MonotonicNow();
@@ -385,9 +374,10 @@ std::vector<absl::StatusOr<LogPage>> PeerLogs::Call(const std::string& address, 
     const PartitionId partition(query.partition());
     const bool has_reply = called.ok() && i < response.logs_size();
     if (!has_reply || response.logs(i).code() != 0) {
-      results.emplace_back(has_reply ? ErrorOfReply(partition, response.logs(i)) : ErrorOfCall(partition, called));
+      results.emplace_back(has_reply ? ErrorOfReply(partition, response.logs(i))
+                                     : PartitionUnavailable(partition, "its leader does not respond"));
       const auto& doubt = options_.leaders[partition.value()].is_wrong;
-      if (doubt && !absl::IsUnimplemented(called)) doubt();
+      if (doubt) doubt();
       continue;
     }
     const auto page = std::make_shared<const v1::LogReply>(std::move(*response.mutable_logs(i)));

@@ -140,8 +140,6 @@ class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
 };
 
 absl::Status PartitionUnavailable(PartitionId partition, absl::string_view cause);
-// The error of every query to a release that serves no logs.
-absl::Status LeaderTooOld(PartitionId partition);
 
 }  // namespace daybook::cluster::internal
 

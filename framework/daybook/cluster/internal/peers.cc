@@ -10,12 +10,15 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/status.h"
 
 namespace daybook::cluster::internal {
 namespace {
 
 // A peer that has not read the journal's first term yet also refuses calls, for a moment.
 constexpr std::uint64_t kRefusalsBeforeWarning = 4;
+
+bool IsTooOld(const absl::Status& status) { return ReasonOf(status) == "PEER_TOO_OLD"; }
 
 }  // namespace
 
@@ -62,7 +65,6 @@ void Peers::Take(const v1::PeerReport& report, Peer& peer) {
   if (!peer.state.report || peer.state.report->share().sequence() != report.share().sequence()) on_share_();
   has_met_any_ = true;
   peer.state.report = report;
-  peer.state.is_older = !report.has_share();
   peer.heard_at = MonotonicNow();
 }
 
@@ -108,6 +110,7 @@ void Peers::RequestPause(absl::Duration time) {
 void Peers::Poll(const std::string& address, Peer& peer, const std::stop_token& stop) {
   const std::stop_callback wake(stop, [&peer] { peer.waker.Wake(); });
   std::uint64_t refusals = 0;
+  bool is_too_old = false;
   while (!stop.stop_requested()) {
     v1::PeerReport theirs;
     auto response = links_.ExchangeReports(address, Report(), timeout_, theirs);
@@ -116,9 +119,11 @@ void Peers::Poll(const std::string& address, Peer& peer, const std::stop_token& 
       Log(LogLevel::kWarning, "another cluster responds at an instance's address, and refuses this cluster's calls",
           {{"address", address}, {"error", response.status().ToString()}});
     }
+    if (!std::exchange(is_too_old, IsTooOld(response.status())) && is_too_old) {
+      Log(LogLevel::kError, "an instance is refused", {{"address", address}, {"error", response.status().ToString()}});
+    }
     {
       const absl::MutexLock lock(&mu_);
-      if (response.ok()) peer.state.is_older = !theirs.has_share();
       peer.state.response = std::move(response);
       if (!theirs.address().empty()) Take(theirs, peer);
     }
@@ -154,11 +159,22 @@ bool Peers::can_lead() const {
   return own_.can_lead();
 }
 
+absl::Status Peers::CheckProtocols() const {
+  const absl::MutexLock lock(&mu_);
+  absl::Status refusal;
+  for (const auto& [address, peer] : peers_) {
+    if (peer->state.is_reached()) return absl::OkStatus();
+    if (peer->state.response && IsTooOld(peer->state.response->status()))
+      refusal.Update(Annotate(peer->state.response->status(), address));
+  }
+  return refusal;
+}
+
 PeerStates Peers::states() const {
   const absl::MutexLock lock(&mu_);
   PeerStates states;
   for (const auto& [address, peer] : peers_) {
-    states[address] = {peer->state.response, IsHeard(*peer) ? peer->state.report : std::nullopt, peer->state.is_older};
+    states[address] = {peer->state.response, IsHeard(*peer) ? peer->state.report : std::nullopt};
   }
   return states;
 }

@@ -24,8 +24,7 @@ namespace daybook::cluster::internal {
 struct PeerState {
   std::optional<absl::StatusOr<std::vector<forwarding::CopyState>>> response =
       {};                                     // to the last call; nullopt before the first
-  std::optional<v1::PeerReport> report = {};  // if a recent one has arrived; older releases send none
-  bool is_older = false;                      // its last response had no share
+  std::optional<v1::PeerReport> report = {};  // if a recent one has arrived
 
   bool is_reached() const { return response && response->ok(); }
   bool is_unreachable() const { return response && !response->ok(); }
@@ -58,6 +57,9 @@ class Peers {
   // Responds to a peer's poll.
   void Exchange(const v1::PeerReport& theirs, v1::PeerReport& ours);
   PeerStates states() const;
+  // Returns the refusal of a peer that is too old, unless another peer responds. So an old instance cannot take a
+  // current cluster out of service.
+  absl::Status CheckProtocols() const;
   // Returns whether any peer has reported since the start.
   bool has_met_any() const { return has_met_any_; }
   // As in this instance's report.

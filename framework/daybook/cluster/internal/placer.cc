@@ -51,11 +51,9 @@ void LearnLeaders(const v1::Share& share, OwnerWatch& owners) {
 }
 
 bool NeedsPlan(const Shares& all) {
-  // Release 0.4.0 reports no work, and would not plan for such a leader.
-  const bool all_report = absl::c_none_of(all, [](const auto& one) { return one.second.work().empty(); });
   const auto is_unfit = [](const v1::Share::Partition& held) { return held.is_damaged() || !held.stalled().empty(); };
   return absl::c_any_of(all, [&](const auto& one) {
-    if (all_report && absl::c_any_of(one.second.partitions(), is_unfit)) return true;
+    if (absl::c_any_of(one.second.partitions(), is_unfit)) return true;
     return one.second.copies() > 0 || !one.second.stopped().empty() || !MissingDuties(one.second, all).empty();
   });
 }
@@ -92,7 +90,7 @@ Placer::Placer(const InstanceOptions& options, Peers& peers, ProgressWatch& prog
       own_(duties_),
       admission_(options.admission_file),
       share_gate_(options.share_file) {
-  peers_.SetShare(duties_);  // or the first response would look like an older release's
+  peers_.SetShare(duties_);  // a report without a share is refused
 }
 
 absl::Status Placer::Start(std::string address, std::vector<HostedPartition*> partitions, OwnerWatch* owners,
@@ -115,11 +113,11 @@ absl::Status Placer::Start(std::string address, std::vector<HostedPartition*> pa
   return absl::OkStatus();
 }
 
-// The plan may come from a replica that lagged. An older member would not take over, so the work waits instead.
+// The plan may come from a replica that lagged.
 absl::Status Placer::PrepareTerm(runtime::Partition& term) const {
   DAYBOOK_ASSIGN_OR_RETURN(const std::set<std::string> required, RequiredProcesses(term.store()));
   for (const std::string& process : required) {
-    if (has_older_member_ || Covers(duties_, process)) continue;
+    if (Covers(duties_, process)) continue;
     return absl::FailedPreconditionError(
         absl::StrCat("this instance lacks the process manager ", process, ". Add it, or name it in --cluster_retired"));
   }
@@ -171,7 +169,7 @@ void Placer::Step() {
   TakeShares(heard);
   ReportDisagreement(heard);
   NoteStartedRoles(heard, own_);
-  Decide(heard, peers);
+  Decide(heard);
   Publish();
   ReportDuties(std::move(heard));
 }
@@ -233,14 +231,11 @@ bool Placer::HasHeardAllMembers() const {
   return true;
 }
 
-void Placer::Decide(const Shares& heard, const PeerStates& peers) {
+void Placer::Decide(const Shares& heard) {
   const std::vector<bool> nothing(partitions_.size(), false);
   if (own_.generation() < 0) return Lead(nothing);
   const absl::Duration waited = MonotonicNow() - generation_since_;
   const bool has_heard_all = HasHeardAllMembers();
-  has_older_member_ = !has_heard_all && absl::c_any_of(peers, [](const auto& peer) { return peer.second.is_older; });
-  if (has_older_member_) return FollowGroup();
-
   const bool needs_plan = own_.has_plan() || NeedsPlan(heard);
   if (needs_plan && own_.partitions(0).is_proposed() &&
       (has_heard_all || waited >= kMembersWaitSessions * options_.session_timeout)) {
@@ -349,7 +344,6 @@ void Placer::ReportDuties(Shares heard) {
   const Heard extent = HasHeardAllMembers() ? Heard::kAll : Heard::kSome;
   const absl::Status has_share = share_gate_.Check(own_, heard, extent);
   heard.insert(members_.begin(), members_.end());  // a silent member may still lead
-  if (has_older_member_) admission_.Admit(own_);   // that release reports no replicas
   const absl::Status admitted = admission_.Check(own_, heard, extent);
   const StalledWork stalled = FindStalledWork(own_, heard, extent);
   for (PartitionId id; id.value() < partitions_.size(); id = id.Next())

@@ -1,7 +1,6 @@
 #ifndef DAYBOOK_CLUSTER_INTERNAL_PLACER_H_
 #define DAYBOOK_CLUSTER_INTERNAL_PLACER_H_
 
-#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -26,9 +25,8 @@ namespace daybook::cluster::internal {
 
 // Tells an instance's partitions which of them it keeps and leads.
 //
-// Where all instances are alike and keep everything, it follows the group's assignment. It does so too while a member
-// of release 0.3.0 or older is present. Otherwise, the member to which the group has assigned partition 0 makes a plan
-// (placement.h), which travels with the peers' reports.
+// Where all instances are alike and keep everything, it follows the group's assignment. Otherwise, the member to which
+// the group has assigned partition 0 makes a plan (placement.h), which travels with the peers' reports.
 //
 // Thread safety: Start and Stop from one thread; everything else from any thread.
 // Invariants:
@@ -71,7 +69,7 @@ class Placer {
   void ObserveReplicas() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void TimeShortages(const Shares& heard) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) ABSL_LOCKS_EXCLUDED(results_mu_);
   void TakeShares(const Shares& heard) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Decide(const Shares& heard, const PeerStates& peers) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Decide(const Shares& heard) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool HasHeardAllMembers() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   Moves AllowedMoves() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void MakePlan() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -95,7 +93,6 @@ class Placer {
   Refuse refuse_;
 
   daybook::internal::Waker waker_;
-  std::atomic<bool> has_older_member_ = false;
 
   absl::Mutex mu_;  // held while it calls the partitions
   v1::Share own_ ABSL_GUARDED_BY(mu_);

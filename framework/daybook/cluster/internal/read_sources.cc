@@ -40,9 +40,8 @@ std::int64_t ReadSources::ChoosePeer(const PartitionState& known, const PeerStat
     chosen = address;
   }
   const auto found = peers.find(leader);
-  const bool is_unasked = found == peers.end()
-                              ? !leader.empty() && leader != options_.address
-                              : !found->second.response || (found->second.is_older && found->second.is_reached());
+  const bool is_unasked =
+      found == peers.end() ? !leader.empty() && leader != options_.address : !found->second.response;
   options_.logs->SetStandIn(known.partition, leader, is_unasked ? "" : chosen);
   return std::get<std::int64_t>(best);
 }

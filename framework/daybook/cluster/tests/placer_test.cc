@@ -16,6 +16,7 @@
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/internal/duties.h"
 #include "daybook/cluster/internal/instance_access.h"
+#include "daybook/cluster/internal/peers.h"
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/account.h"
@@ -173,25 +174,27 @@ TEST_F(PlacerTest, AMemberWithoutAnAssignmentKeepsAReplica) {
   EXPECT_TRUE(Reaches({1, 0}, {1, 1}));
 }
 
-TEST_F(PlacerTest, TheGroupDecidesWhileAnOlderReleaseIsAMember) {
+TEST_F(PlacerTest, APeerThatIsTooOldFailsReadinessUnlessAnotherPeerResponds) {
   Instance& first = Start(0);
-  Start(1);
-  ASSERT_TRUE(Reaches({6, 6}, {12, 12}));  // later, new replicas would wait for copies_move_after
-  const auto server = forwarding::CommandServer::Start({}, nodes_[0].router, first.partition()).value();
-  const std::string address = "127.0.0.1:" + std::to_string(server->port());
-  const std::unique_ptr<bus::Producer> producer = bus_->NewProducer({}).value();
-  std::vector<std::unique_ptr<Replica>> replicas;
-  std::vector<Replica*> hosted;
-  for (std::uint32_t i = 0; i < kPartitions; ++i) {
-    ReplicaOptions options;
-    options.follower.journal = {"journal", bus::BusPartition(static_cast<std::int32_t>(i))};
-    options.address = address;
-    hosted.push_back(replicas.emplace_back(Replica::Open(options, *bus_, *producer, *nodes_[0].full[i]).value()).get());
-  }
-  const auto older = Member::Join({.group = "journal", .topics = {"journal"}, .name = address}, *bus_, hosted).value();
-  ASSERT_TRUE(Reaches({4, 4}));
-  older->Leave();
-  EXPECT_TRUE(Reaches({6, 6}));
+  const auto serve = [&](const absl::Status& status) {
+    forwarding::CommandServerOptions options;
+    options.check_log = [status](const v1::LogName& /*name*/) { return status; };
+    return forwarding::CommandServer::Start(options, nodes_[0].router, first.partition()).value();
+  };
+  const auto old = serve(WithReason(absl::UnavailableError("too old"), "PEER_TOO_OLD"));
+  const auto current = serve(absl::OkStatus());
+  const std::string old_address = "127.0.0.1:" + std::to_string(old->port());
+  const auto links = forwarding::CommandLinks::Open({.name_log = [](v1::LogName& /*name*/) {}}).value();
+  internal::Peers peers(
+      *links, absl::Seconds(1), [](absl::Duration /*pause*/) {}, [] {});
+  v1::PeerReport report;
+  report.set_address("127.0.0.1:1");
+  peers.SetReport(report);
+  peers.Watch({old_address});
+  ASSERT_TRUE(testing::Eventually([&] { return !peers.CheckProtocols().ok(); }));
+  EXPECT_THAT(peers.CheckProtocols().ToString(), AllOf(HasSubstr(old_address), HasSubstr("too old")));
+  peers.Watch({old_address, "127.0.0.1:" + std::to_string(current->port())});
+  EXPECT_TRUE(testing::Eventually([&] { return peers.CheckProtocols().ok(); }));
 }
 
 TEST_F(PlacerTest, AReplayThatFillsTheDiskIsDeletedAndWaitsForMoreRoom) {

@@ -51,7 +51,7 @@ absl::Status Unreadable(std::string_view field) {
       absl::StrCat("a command from another instance has a field ", ToAbsl(field), " that this release cannot read"));
 }
 
-// Senders of every release retry a command that was refused with COMMAND_SERVICE_AWAY.
+// Senders retry a command that was refused with COMMAND_SERVICE_AWAY.
 std::string ReasonToSend(const absl::Status& error) {
   const std::string reason = ReasonOf(error);
   return reason == "INSTANCE_ISOLATED" ? "COMMAND_SERVICE_AWAY" : reason;
@@ -60,13 +60,10 @@ std::string ReasonToSend(const absl::Status& error) {
 void ToWire(const runtime::CallerRights* rights, v1::ForwardedCommand& wire) {
   wire.set_is_unrestricted(rights == nullptr || rights->writes_all);
   if (rights == nullptr) return wire.mutable_caller()->set_has_all_roles(true);
-  if (!rights->is_unknown) {
-    v1::ForwardedCommand::Rights& clients = *wire.mutable_rights();
-    for (const std::string& client : rights->writable) clients.add_writable(client);
-    for (const std::string& client : rights->readable) clients.add_readable(client);
-    clients.set_reads_all(rights->reads_all);
-  }
-  if (rights->are_roles_unknown) return;
+  v1::ForwardedCommand::Rights& clients = *wire.mutable_rights();
+  for (const std::string& client : rights->writable) clients.add_writable(client);
+  for (const std::string& client : rights->readable) clients.add_readable(client);
+  clients.set_reads_all(rights->reads_all);
   v1::ForwardedCommand::Caller& caller = *wire.mutable_caller();
   caller.set_name(rights->name);
   for (const std::string& role : rights->roles) caller.add_roles(role);
@@ -79,12 +76,10 @@ std::shared_ptr<const runtime::CallerRights> RightsFrom(const v1::ForwardedComma
   rights->writable.assign(wire.rights().writable().begin(), wire.rights().writable().end());
   rights->readable.assign(wire.rights().readable().begin(), wire.rights().readable().end());
   rights->reads_all = wire.rights().reads_all();
-  rights->is_unknown = !wire.has_rights() && !wire.is_unrestricted();
   rights->writes_all = wire.is_unrestricted();
   rights->name = wire.caller().name();
   rights->roles.assign(wire.caller().roles().begin(), wire.caller().roles().end());
   rights->has_all_roles = wire.caller().has_all_roles();
-  rights->are_roles_unknown = !wire.has_caller();
   return rights;
 }
 

@@ -89,7 +89,7 @@ Reject RejectOf(const v1::Refusal& refusal);
 void Evolve(v1::ProcessState& process, const v1::ProcessAdvanced& event);
 
 // Wraps a ProcessResolution or a ProcessErasure in an input without a position, because users may rely on the
-// alternatives of ProcessAggregate::Command. A leader of release 0.3.0 responds with "unchanged".
+// alternatives of ProcessAggregate::Command.
 v1::ProcessInput AsSagaCommand(const google::protobuf::Message& command);
 bool IsSagaCommand(const v1::ProcessInput& input);
 

@@ -40,7 +40,7 @@ struct FakeCluster final : app::SharedLog, app::internal::PeerChannel {
   std::vector<std::string> Leaders() const override { return {address()}; }
   absl::StatusOr<std::string> Call(const std::string& address, const std::string&, const std::string& request,
                                    absl::Duration, const std::stop_token&) const override {
-    if (address == "old") return absl::UnimplementedError("");
+    if (address == "gone") return absl::UnavailableError("it is gone");
     return request;
   }
   void Serve(const std::string&, Handler) override {}
@@ -176,9 +176,9 @@ TEST(EvidenceTest, AListenerAndItsProbeLeaveAnIsolatedInstance) {
 }
 
 TEST(AskAllTest, NamesTheAbsentPeers) {
-  const auto all = AskAll(FakeCluster(), "subject", {{"a", "1"}, {"b", "2"}, {"old", "3"}}, kLimit, {});
+  const auto all = AskAll(FakeCluster(), "subject", {{"a", "1"}, {"b", "2"}, {"gone", "3"}}, kLimit, {});
   EXPECT_EQ(all.replies, (std::map<std::string, std::string>{{"a", "1"}, {"b", "2"}}));
-  EXPECT_EQ(all.absent.at("old").message(), "it must be upgraded");
+  EXPECT_EQ(all.absent.at("gone").message(), "it is gone");
 }
 
 }  // namespace

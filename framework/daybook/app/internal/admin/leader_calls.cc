@@ -33,9 +33,6 @@ absl::Status ErrorOfLeader(PartitionId partition, const absl::Status& error) {
   const std::string reason = ReasonOf(error);
   if (reason == "PARTITION_UNAVAILABLE" || absl::IsInvalidArgument(error)) return error;
   if (absl::IsFailedPrecondition(error) && reason != "WRONG_CLUSTER") return error;
-  if (absl::IsUnimplemented(error)) {
-    return LeaderUnavailable(partition, "its leader runs an earlier release, and must be upgraded");
-  }
   return LeaderUnavailable(partition, absl::StrCat("the call to its leader has failed: ", error.message()));
 }
 

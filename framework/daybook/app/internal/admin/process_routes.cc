@@ -407,9 +407,6 @@ class ProcessRoutes {
                                                                               : absl::StatusCode::kFailedPrecondition;
       return WithReason(absl::Status(code, rejection->message), rejection->reason);
     }
-    if (outcome.result == runtime::CommandOutcome::Result::kUnchanged) {
-      return absl::FailedPreconditionError("The partition's leader is too old to mark steps. Upgrade all instances.");
-    }
     return boost::json::object{{"done", true}, {"revision", outcome.revision.value()}};
   }
 

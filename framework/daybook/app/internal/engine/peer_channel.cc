@@ -20,7 +20,6 @@ PeerReplies AskAll(const PeerChannel& peers, const std::string& subject,
   for (const auto& request : requests) {
     calls.push_back(daybook::internal::StartThread("peer-call", [&] {
       absl::StatusOr<std::string> reply = peers.Call(request.first, subject, request.second, timeout, stop);
-      if (absl::IsUnimplemented(reply.status())) reply = absl::UnimplementedError("it must be upgraded");
       const absl::MutexLock lock(&mu);
       if (reply.ok()) {
         all.replies[request.first] = *std::move(reply);

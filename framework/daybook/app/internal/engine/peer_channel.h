@@ -39,7 +39,7 @@ class PeerChannel {
   virtual std::set<std::string> Peers() const = 0;
   // Returns the address of each partition's last known leader, or "". It does not block.
   virtual std::vector<std::string> Leaders() const = 0;
-  // kUnimplemented: the peer runs an earlier release.
+  // kUnimplemented: the peer does not serve the subject.
   virtual absl::StatusOr<std::string> Call(const std::string& address, const std::string& subject,
                                            const std::string& request, absl::Duration timeout,
                                            const std::stop_token& stop) const = 0;
@@ -56,7 +56,7 @@ class PeerChannel {
 // Each peer that was asked is in exactly one of the two maps, under its address.
 struct PeerReplies {
   std::map<std::string, std::string> replies;
-  std::map<std::string, absl::Status> absent;  // kUnimplemented: it must be upgraded
+  std::map<std::string, absl::Status> absent;
 };
 
 // Sends each address its request, all in parallel, and waits for the results.

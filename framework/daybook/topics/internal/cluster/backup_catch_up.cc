@@ -60,9 +60,7 @@ absl::Status CatchUpToOneInstant(const BackupSource& copy, std::vector<bus::Offs
   ends = cut.ends;
   DAYBOOK_RETURN_IF_ERROR(AdvanceCheckpoint(copy, ends, *bus, stop));
   if (!cut.is_one_instant) {
-    return absl::UnavailableError(
-        "the journal kept growing: a leader is unreachable or runs release 0.3.0 or older, or the brokers are too "
-        "slow");
+    return absl::UnavailableError("the journal kept growing: a leader is unreachable, or the brokers are too slow");
   }
   return absl::OkStatus();
 }

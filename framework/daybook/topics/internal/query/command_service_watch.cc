@@ -29,8 +29,10 @@ absl::StatusOr<v1::Copies> DescribeInstance(forwarding::CommandLinks& links, con
                                             const ExpectedCommandSide& expected) {
   v1::Copies described;
   const absl::Status status = links.Describe(address, kSilenceMax, described);
-  const int partitions = described.has_command_side() ? described.command_side().partitions_size() : 1;
-  if (absl::IsUnimplemented(status) || (status.ok() && described.copies_size() != partitions)) {
+  if (ReasonOf(status) == "PEER_TOO_OLD") return Annotate(status, "the command service at " + address);
+  const bool is_command_side =
+      described.has_command_side() && described.copies_size() == described.command_side().partitions_size();
+  if (absl::IsUnimplemented(status) || (status.ok() && !is_command_side)) {
     return absl::FailedPreconditionError(absl::StrCat(
         "the server at ", address, " is not a command service: set --writes_address to the command service's address"));
   }
@@ -38,13 +40,6 @@ absl::StatusOr<v1::Copies> DescribeInstance(forwarding::CommandLinks& links, con
     return absl::UnavailableError(
         absl::StrCat("the command service does not respond at ", address, " (", status.message(),
                      "): check that it runs with this --writes_address, and that both sides agree on TLS"));
-  }
-  if (!described.has_command_side()) {
-    if (!expected.supplies_events) return described;
-    return absl::UnavailableError(
-        absl::StrCat("the server at ", address,
-                     " serves no events. If it is a command service of an older release, upgrade it or use "
-                     "--events_from=topics. Otherwise correct --writes_address"));
   }
   const auto& theirs = described.command_side().categories();
   const auto& ours = expected.categories;
@@ -83,9 +78,9 @@ absl::Status OtherCluster(const std::string& address, const v1::LogName& log) {
       "WRONG_CLUSTER");
 }
 
-// An instance that cannot read all partitions still has those that it leads. Before release 0.4.0, it names no log.
+// An instance that cannot read all partitions still has those that it leads.
 bool HasEventsOf(const v1::CommandSide& side, int partition) {
-  return side.has_whole_log() || (side.has_log() && side.partitions(partition).is_leader());
+  return side.has_whole_log() || side.partitions(partition).is_leader();
 }
 
 bool IsSchemaConflict(const absl::Status& status) { return ReasonOf(status) == "SCHEMA_INCOMPATIBLE"; }
@@ -121,7 +116,7 @@ absl::Status ExplainFetchError(const std::string& address, const absl::Status& e
 }
 
 struct CommandServiceWatch::Instance {
-  // An older release describes no partitions.
+  // Empty until a response has been accepted.
   const v1::CommandSide::Partition& Partition(int number) const {
     return accepted.has_command_side() ? accepted.command_side().partitions(number)
                                        : v1::CommandSide::Partition::default_instance();
@@ -138,7 +133,7 @@ struct CommandServiceWatch::Instance {
     if (!status.ok() || HasEventsOf(accepted.command_side(), partition)) return status;
     return absl::UnavailableError(absl::StrCat(
         "the instance at ", address, " runs with --copies, cannot read all partitions, and does not lead partition ",
-        partition, ": see its /cluster page, or upgrade it"));
+        partition, ": see its /cluster page"));
   }
 
   std::string address;
@@ -295,9 +290,6 @@ absl::Status CommandServiceWatch::SchemaConflict() const {
 }
 
 absl::Status CommandServiceWatch::FollowTimelines(const v1::Copies& described) {
-  if (!described.has_command_side() && described.has_timelines()) {
-    return history_.FromCommandService(PartitionId(0), described.timelines(), {});
-  }
   PartitionId number;
   for (const v1::CommandSide::Partition& partition : described.command_side().partitions()) {
     // A log that is recovered from its topics gets a new identity, but the tokens of their readers stay valid.

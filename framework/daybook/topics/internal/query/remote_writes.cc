@@ -10,7 +10,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/shared_log.h"
-#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/forwarding/command_links.h"
@@ -74,25 +73,10 @@ class CommandServiceLog final : public app::SharedLog {
     owner.health = [this, id] { return watch_->health(id).ok() ? absl::OkStatus() : CommandServiceAway(); };
     owner.timeout = timeout_;
     owner.current_address = [this, id] { return watch_->AddressOf(id); };
-    forwarding::CopyPlace place = PlaceOf(id);
-    place.is_elsewhere = [this, id](const StreamId& stream) { return IsInOtherPartition(stream, id); };
+    const forwarding::CopyPlace place = {
+        .address = [this, id] { return watch_->health(id).ok() ? watch_->AddressOf(id) : ""; },
+        .if_silent = CommandServiceAway()};
     return runtime::NewRemotePartition(options, std::move(owner), copies_.emplace_back(links_, id, place), *links_);
-  }
-
-  forwarding::CopyPlace PlaceOf(PartitionId id) const {
-    return {.address = [this, id] { return watch_->health(id).ok() ? watch_->AddressOf(id) : ""; },
-            .if_silent = CommandServiceAway()};
-  }
-
-  // A command side of release 0.4.0 does not compare its placement with this program's, so search for the stream.
-  absl::StatusOr<bool> IsInOtherPartition(const StreamId& stream, PartitionId own) const {
-    for (PartitionId other; other.value() < partitions_; other = other.Next()) {
-      if (other == own) continue;
-      DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head,
-                               forwarding::RemoteCopy(links_, other, PlaceOf(other)).Head(stream));
-      if (head.revision != Revision()) return true;
-    }
-    return false;
   }
 
   std::unique_ptr<runtime::Partition> OpenRefusing(const runtime::PartitionOptions& options) {
@@ -135,8 +119,7 @@ absl::Status NotServedHere() {
 }
 
 absl::Status ConfigureRemoteWrites(const QueryRoleOptions& role, std::size_t partitions,
-                                   const CommandServiceWatch* watch, FollowedHistory& history,
-                                   app::EngineOptions& options, app::Host& host) {
+                                   const CommandServiceWatch* watch, app::EngineOptions& options, app::Host& host) {
   if (watch == nullptr) {
     options.shared_log = std::make_shared<CommandServiceLog>(partitions, nullptr, nullptr, role.writes_timeout);
     return absl::OkStatus();
@@ -144,12 +127,6 @@ absl::Status ConfigureRemoteWrites(const QueryRoleOptions& role, std::size_t par
   forwarding::CommandLinksOptions linking;
   linking.tls = role.writes.tls;
   linking.session_of = [watch](const std::string& address) { return watch->SessionOf(address); };
-  // An older command service has no sessions, and sends its timelines with every response instead.
-  linking.on_timelines = [&history](const std::string& timelines) {
-    const absl::Status taken = history.FromCommandService(PartitionId(0), timelines, {});
-    if (!taken.ok())
-      Log(LogLevel::kError, "the command service's timelines are ignored", {{"error", taken.ToString()}});
-  };
   DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open(linking));
   const auto log = std::make_shared<CommandServiceLog>(partitions, watch, std::move(links), role.writes_timeout);
   options.shared_log = log;

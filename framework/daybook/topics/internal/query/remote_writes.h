@@ -7,7 +7,6 @@
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
 #include "daybook/topics/internal/query/command_service_watch.h"
-#include "daybook/topics/internal/query/followed_history.h"
 #include "daybook/topics/internal/query/query_role.h"
 
 namespace daybook::topics::internal {
@@ -15,11 +14,9 @@ namespace daybook::topics::internal {
 // Makes the engine that `options` will open forward its commands to the instances that `watch` chooses. If `watch` is
 // null, commands and reads of the log fail with NotServedHere().
 //
-// The host must keep the engine, and `watch` and `history` must outlive it. kInvalidArgument: a TLS file cannot be
-// used.
+// The host must keep the engine, and `watch` must outlive it. kInvalidArgument: a TLS file cannot be used.
 absl::Status ConfigureRemoteWrites(const QueryRoleOptions& role, std::size_t partitions,
-                                   const CommandServiceWatch* watch, FollowedHistory& history,
-                                   app::EngineOptions& options, app::Host& host);
+                                   const CommandServiceWatch* watch, app::EngineOptions& options, app::Host& host);
 
 // kUnimplemented, reason NOT_SERVED_HERE.
 absl::Status NotServedHere();

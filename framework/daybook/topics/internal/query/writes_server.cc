@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -40,14 +39,6 @@ class ServedLog {
       copies.push_back({.health = usable.ok() ? partition->health() : usable});
     }
     return copies;
-  }
-
-  // For query services of earlier releases, which know only one partition.
-  std::optional<std::string> Timelines() const {
-    if (engine_.partitions().size() > 1 || !Usable().ok()) return std::nullopt;
-    const auto timelines =
-        store::internal::ReadTimelines(app::internal::EngineCore::Of(engine_).raw_log(PartitionId()));
-    return timelines.ok() ? std::optional(timelines->ToString()) : std::nullopt;
   }
 
   // The pointer owns nothing: the engine outlives the server.
@@ -113,9 +104,8 @@ void DescribeCluster(const cluster::Instance& instance, v1::CommandSide& side) {
 }  // namespace
 
 // It is defined here, so that calling it does not add the flags of writes_settings.cc to a program.
-void LogWrites(const WritesSettings& settings, const std::string& note) {
-  Log(LogLevel::kInfo, "query services forward writes to the command service",
-      {{"writes_address", settings.address}, {"note", note}});
+void LogWrites(const WritesSettings& settings) {
+  Log(LogLevel::kInfo, "query services forward writes to the command service", {{"writes_address", settings.address}});
   const std::vector<std::string> addresses = settings.addresses();
   const auto is_loopback = [](const std::string& address) {
     return address.starts_with("127.") || address.starts_with("localhost:") || address.starts_with("[::1]:");
@@ -140,7 +130,6 @@ absl::StatusOr<std::string> ServeWrites(const WritesServerOptions& options, app:
   serving.tls = options.writes.tls;
   serving.copies = [&log] { return log.Copies(); };
   serving.copy_of = [&log](PartitionId partition) { return log.Replica(partition); };
-  serving.timelines = [&log] { return log.Timelines(); };
   serving.describe = [&log, instance = options.instance](v1::CommandSide& side) {
     log.Describe(side);
     if (instance != nullptr) DescribeCluster(*instance, side);
@@ -152,7 +141,7 @@ absl::StatusOr<std::string> ServeWrites(const WritesServerOptions& options, app:
   if (!server.ok()) return Annotate(server.status(), "--writes_address");
   WritesSettings bound = options.writes;
   bound.address = absl::StrCat(bound.host(), ":", host.Keep(*std::move(server)).port());
-  LogWrites(bound, "");
+  LogWrites(bound);
   return bound.address;
 }
 

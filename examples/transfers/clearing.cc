@@ -23,8 +23,8 @@ constexpr std::string_view kExpiry = "expiry";
 // While the payer's account gathers its headroom, Reserve is repeated after 10 ms, 20 ms, …, 1.28 s, 1.28 s, ….
 constexpr std::string_view kReserveAgain = "reserve again";
 constexpr std::uint32_t kReserveDoublingsMax = 7;
-// A handler without a retry policy, such as that of an older instance, reports each failure. The participant is then
-// called again after 0.1 s, 0.2 s, …, 51 s, 51 s, ….
+// A handler without a retry policy reports each failure. The participant is then called again
+// after 0.1 s, 0.2 s, …, 51 s, 51 s, ….
 constexpr std::uint32_t kDoublingsMax = 9;
 
 StreamId TransferOf(const Reaction& out) { return StreamId("transfer", out.process_key()); }

@@ -7,7 +7,7 @@ import signal
 import sys
 
 try:
-    from daybook import Error, LogReplacedError, to_json_value  # noqa: F401 (an older client lacks the last)
+    from daybook import Error, LogReplacedError
 except ImportError:
     sys.exit("daybook-lake needs Daybook's Python client, which is not on PyPI. In a clone of the repository, run: "
              "pip install ./framework/python")

@@ -48,7 +48,7 @@ def rewrite(table: Table, personal: dict[str, Personal], kept_since: dict[str, d
     if layouts and _digest(layouts) != state.map_layouts:
         yield from _widen_maps(table, layouts)
     vacuum.schedule(state.erasures)
-    table.record(erasures_applied=state.erasures, applied_version=version, applied_rules=rules, needs_vacuum=1,
+    table.record(erasures_applied=state.erasures, applied_version=version, applied_rules=rules,
                  maintained_at_ms=int(time.time() * 1000), map_layouts=_digest(layouts))
 
 

@@ -41,7 +41,6 @@ class State:
     applied_version: int = 0  # the erasing events up to this lake_version are applied
     applied_rules: int = 0  # a hash of the personal columns at that time
     maintained_at_ms: int = 0
-    needs_vacuum: int = 0  # read by 0.3.0 only
     map_layouts: int = 0  # a hash of the messages in maps, as all files have them
 
 
@@ -171,7 +170,7 @@ class Table:
             commit_properties=deltalake.CommitProperties(max_commit_retries=0, app_transactions=transactions),
             # Cleaning up lists the whole log, which is too slow for every commit.
             post_commithook_properties=deltalake.PostCommitHookProperties(
-                cleanup_expired_logs=None if "needs_vacuum" in changes else False))
+                cleanup_expired_logs=None if changes.keys() & {"maintained_at_ms", "erasures_vacuumed"} else False))
         self._advance()
         self.state = dataclasses.replace(self.state, **changes)
 

@@ -60,7 +60,6 @@ class Vacuum:
                 table.files.delete(path)
                 yield f"vacuuming file {number:,} of {len(paths):,}"
             completed = max(0, manifest.erasures - table.state.erasures_vacuumed)
-            table.record(erasures_vacuumed=table.state.erasures_vacuumed + completed,
-                         needs_vacuum=int(len(self._manifests) > 1))
+            table.record(erasures_vacuumed=table.state.erasures_vacuumed + completed)
             table.files.delete(self._manifests.pop(0).path)
             log.info("The vacuum deleted %d file(s), and completed %d erasure(s).", len(paths), completed)

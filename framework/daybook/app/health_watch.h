@@ -2,7 +2,6 @@
 #define DAYBOOK_APP_HEALTH_WATCH_H_
 
 #include <memory>
-#include <thread>  // programs of earlier releases may rely on it
 
 #include "daybook/observe/health.h"
 

@@ -173,7 +173,7 @@ class Host {
 // Starts a program with `start`, and stops it --shutdown_delay after the first SIGTERM or SIGINT. Returns the errors
 // of `start`, or RESTART_NEEDED (see Host::AddRestartCheck).
 //
-//   return ServeUntilShutdown({"beneficiary-gateway", "0.1.0", ""},
+//   return ServeUntilShutdown({"beneficiary", "0.1.0", ""},
 //                             [&](Host& host) { return StartGateway(settings, host); });
 absl::Status ServeUntilShutdown(observe::BuildInfo build, absl::FunctionRef<absl::Status(Host&)> start);
 

@@ -18,7 +18,7 @@ std::string DeadLetterTopic(std::string_view topic);
 
 // Who could not use a record, and why.
 struct DeadLetterCause {
-  std::string_view component;  // "beneficiary-command": connector.name
+  std::string_view component;  // "beneficiary": connector.name
   std::string_view stage;      // "VALUE_CONVERTER" (undecodable), "TASK_PUT" (could not be carried out)
   absl::Status status;
 };

@@ -15,7 +15,7 @@
 namespace daybook::bus {
 
 struct DeadLetterWriterOptions {
-  std::string name;                 // of the process, in the letters: "beneficiary-query"
+  std::string name;                 // of the process, in the letters: "beneficiary"
   std::vector<std::string> topics;  // whose records may be set aside; letters go to "<topic>.dlq"
   std::size_t waiting_max = 1000;   // not sent yet; more are given up, and counted
   absl::Duration retry_delay_min = absl::Milliseconds(50);

@@ -31,7 +31,7 @@ struct EventRoute {
   std::string events_topic;                     // "<domain>.<aggregate>.events.v1"
   std::string state_topic;                      // compacted, "<domain>.<aggregate>.state.v1"; "" = none
   std::shared_ptr<const StateFoldMaker> state;  // set iff state_topic is
-  codec::Upcasters upcasters = {};              // for `state`; topics::CommandSide sets those of its aggregates
+  codec::Upcasters upcasters = {};              // for `state`
   // Allows a state topic for an aggregate with public events. The topic then reveals the whole state.
   bool state_is_public = false;
 };

@@ -74,7 +74,7 @@ class SweepExtension final : public app::Extension {
     }
     log_ = nullptr;
     const auto* const declared = options.parts;
-    const auto* const models = declared == nullptr || options.log_only ? nullptr : &declared->models;
+    const auto* const models = declared == nullptr ? nullptr : &declared->models;
     // The host gets these parts before the engine, so they outlive it.
     options.prepare_erasure = [this, &host, declared, models](app::Engine& engine) -> absl::Status {
       const TrackedLog::Parts parts = {declared == nullptr ? engine.aggregates() : declared->aggregates, models,

@@ -12,7 +12,7 @@
 namespace daybook::observe {
 
 struct TracedProcess {
-  std::string name;  // "beneficiary-gateway": service.name
+  std::string name;  // "beneficiary": service.name
   std::string version;
   std::map<std::string, std::string> attributes = {};  // further attributes of the resource
 };

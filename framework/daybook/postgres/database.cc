@@ -162,7 +162,7 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
 
   absl::Status Configure(app::EngineOptions& engine_options, app::Host& /*host*/) override {
     const std::optional<DatabaseOptions> options = options_();
-    if (!options || engine_options.log_only) return absl::OkStatus();
+    if (!options) return absl::OkStatus();
     DAYBOOK_RETURN_IF_ERROR(CheckOptions(*options));
     DAYBOOK_RETURN_IF_ERROR(CheckNames(service_, definitions_));
     engine_options.add_external_models.emplace_back([this, options, parts = engine_options.parts](app::Engine& engine) {

@@ -67,7 +67,7 @@ requires kHasTags<A> TaggedCategory TaggedCategoryOf(codec::Upcasters upcasters 
 // those that a release without it has written since. It reads the whole log once for each category, and again when a
 // type gets TagsOf or is upcast to one that has it. Otherwise it reads on from the last start with tags, and only if
 // another program has written since.
-// Returns the epoch to write under. app::Engine and topics::CommandSide do this when they open.
+// Returns the epoch to write under. app::Engine does this when it opens.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(options.epoch, TagStoredEvents(*store, {TaggedCategoryOf<Payee>()}));
 //   DAYBOOK_ASSIGN_OR_RETURN(auto partition, Partition::Start(options, *store));

@@ -33,7 +33,6 @@ class ServeExtension final : public app::Extension, public app::internal::Serves
   explicit ServeExtension(ServeOptions options) : options_(std::move(options)) {}
 
   void AdjustSettings(const App& /*app*/, app::Settings& settings) override {
-    ends_event_streams_ = settings.edges.end_event_streams;
     knows_roles_ = settings.edges.open_access || settings.edges.admission.knows_roles();
   }
 
@@ -69,8 +68,7 @@ class ServeExtension final : public app::Extension, public app::internal::Serves
   absl::Status Serve(const app::ApiContext& context, http::Router& router,
                      std::vector<rpc::ServiceEntry>& services) override {
     if (!IsEnabled()) return absl::OkStatus();
-    const internal::Entrance entrance = {std::exchange(hub_, LogNotHere()), context.admission, options_.roles,
-                                         ends_event_streams_};
+    const internal::Entrance entrance = {std::exchange(hub_, LogNotHere()), context.admission, options_.roles};
     internal::AddEventsRoute(entrance, router);
     services.push_back(grpc_.emplace_back(std::make_unique<internal::GrpcEvents>(entrance))->entry());
     return absl::OkStatus();
@@ -84,7 +82,6 @@ class ServeExtension final : public app::Extension, public app::internal::Serves
   bool IsEnabled() const { return !options_.is_enabled || options_.is_enabled(); }
 
   const ServeOptions options_;
-  bool ends_event_streams_ = false;
   bool knows_roles_ = true;
   absl::StatusOr<internal::Hub*> hub_ = LogNotHere();        // from Start to Serve; a query service skips Start
   std::vector<std::unique_ptr<internal::GrpcEvents>> grpc_;  // one per start: gRPC binds a service to one server

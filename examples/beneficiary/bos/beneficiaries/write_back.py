@@ -59,7 +59,7 @@ def apply(change: dict[str, Any]) -> dict[str, Any]:
     answer = attempt(change, before, after, changed)
     if answer["result"] == "refused":
         aside = {part: marks[part] for part in [*aside, *refused_parts(change, before, after, changed)]}
-    if aside and "set_aside" in change:  # an older service does not know it
+    if aside:
         answer["set_aside"] = ",".join(f"{part}={value}" for part, value in aside.items())
     return answer
 

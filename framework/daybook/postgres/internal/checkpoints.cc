@@ -7,12 +7,6 @@
 #include "daybook/postgres/sql.h"
 
 namespace daybook::postgres::internal {
-namespace {
-
-constexpr std::int64_t kFoldFence = -1;
-std::int64_t PartsFence(PartitionId partition) { return kFoldFence - 1 - std::int64_t{partition.value()}; }
-
-}  // namespace
 
 Checkpoints::Checkpoints(std::string_view schema, std::size_t partitions)
     : checkpoints_(Quote(schema) + ".daybook_checkpoints"),
@@ -39,6 +33,7 @@ absl::Status Checkpoints::Fill(Connection& database) const {
 }
 
 absl::StatusOr<std::vector<Checkpoint>> Checkpoints::Read(Connection& database) const {
+  // Release 0.5.0 has stored rows with negative partitions, which are no checkpoints.
   const std::string select =
       "SELECT partition, mark, events, parked_stamp, log_end, error, pg_relation_filenode(tableoid) FROM " +
       checkpoints_ + " WHERE partition >= 0 ORDER BY 1";
@@ -110,23 +105,6 @@ Statement Checkpoints::Park(const ParkedReference& event) const {
 Statement Checkpoints::Unpark(PartitionId partition, Position command) const {
   return {"DELETE FROM " + parked_ + " WHERE partition = $1 AND command = $2",
           ValuesOf(partition.value(), command.value())};
-}
-
-Statement Checkpoints::Fence(std::int64_t row, std::string_view why) const {
-  return {"INSERT INTO " + checkpoints_ + " VALUES ($1, '', 0, '', NULL, $2) ON CONFLICT DO NOTHING",
-          ValuesOf(row, why)};
-}
-
-Statement Checkpoints::FenceFold() const {
-  return Fence(kFoldFence, "closed to Daybook 0.4.0: the states have changed");
-}
-
-Statement Checkpoints::FenceParts(PartitionId partition) const {
-  return Fence(PartsFence(partition), "closed to Daybook 0.4.0: a part of a command is parked");
-}
-
-Statement Checkpoints::UnfenceParts(PartitionId partition) const {
-  return {"DELETE FROM " + checkpoints_ + " WHERE partition = $1", ValuesOf(PartsFence(partition))};
 }
 
 }  // namespace daybook::postgres::internal

@@ -55,15 +55,7 @@ class Checkpoints {
   Statement Park(const ParkedReference& event) const;
   Statement Unpark(PartitionId partition, Position command) const;
 
-  // A fence is a surplus row, which keeps release 0.4.0 from writing and serving the tables. That release would write
-  // states of another fold, and would repeat the applied part of a partition's partly parked command.
-  Statement FenceFold() const;
-  Statement FenceParts(PartitionId partition) const;
-  Statement UnfenceParts(PartitionId partition) const;
-
  private:
-  Statement Fence(std::int64_t row, std::string_view why) const;
-
   const std::string checkpoints_;  // qualified and quoted
   const std::string parked_;
   const std::size_t partitions_;

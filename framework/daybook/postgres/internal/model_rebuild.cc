@@ -175,8 +175,7 @@ absl::Status Model::Rebuild(Connection& database) {
     DAYBOOK_RETURN_IF_ERROR(schema.Clear(database));
     DAYBOOK_RETURN_IF_ERROR(CreateTables(database));
   }
-  DAYBOOK_RETURN_IF_ERROR(record_.Inherit(database, old, difference_->kind));
-  return record_.has_changed() ? database.Query(checkpoints_.FenceFold()).status() : absl::OkStatus();
+  return record_.Inherit(database, old, difference_->kind);
 }
 
 }  // namespace daybook::postgres::internal

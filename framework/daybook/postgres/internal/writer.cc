@@ -176,7 +176,6 @@ absl::Status Writer::Commit(Connection& database, std::span<const Command> comma
     }
   }
   if (parked_.size() + added.size() > model_.progress.options().parked_events_max) return ParkingIsFull(parked_.size());
-  if (!rests.empty()) bookkeeping.push_back(model_.checkpoints.FenceParts(partition_));
   model_.sweeps.Note(partition_, commands, bookkeeping);
 
   const store::EventView& last = commands.back().back();

@@ -255,11 +255,8 @@ absl::Status Writer::Repark(Connection& database, const std::map<Position, Unit>
   for (const auto& [command, events] : commands) {
     changes.push_back(model_.checkpoints.Unpark(partition_, command));
     for (const ParkedReference& event : events) changes.push_back(model_.checkpoints.Park(event));
-    const std::size_t released = EventsOfCommand(parked_, command).size() - events.size();
-    if (released > 0 && !events.empty()) changes.push_back(model_.checkpoints.FenceParts(partition_));
-    removed += released;
+    removed += EventsOfCommand(parked_, command).size() - events.size();
   }
-  if (removed == parked_.size()) changes.push_back(model_.checkpoints.UnfenceParts(partition_));
   Checkpoint next = checkpoint_;
   next.parked_stamp = Checkpoints::NewStamp();
   if (!applied.empty()) next.events += removed;

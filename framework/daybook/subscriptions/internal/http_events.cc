@@ -329,7 +329,7 @@ void ServePoll(const Entrance& entrance, const app::Caller& caller, http::Reques
   if (!reader.ok()) return app::SendAnswer(responder, request.path(), RefuseSubscriber(reader.status(), request));
   Scheduler& scheduler = (*entrance.hub)->scheduler();
   std::shared_ptr<Subscriber> call;
-  const bool stays_open = !entrance.ends_event_streams && poll->wait > absl::ZeroDuration();
+  const bool stays_open = poll->wait > absl::ZeroDuration();
   if (WantsEventStream(request) && stays_open && http::ResponseStream::IsPossible(request)) {
     call = std::make_shared<EventStreamCall>(*std::move(reader), *poll, std::move(request), std::move(responder),
                                              scheduler);

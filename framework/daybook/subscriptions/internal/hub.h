@@ -67,7 +67,6 @@ struct Entrance {
   absl::StatusOr<Hub*> hub;  // or why this instance serves no subscriptions
   std::shared_ptr<app::Admission> admission;
   std::vector<std::string> roles;  // a subscriber needs all of them
-  bool ends_event_streams = false;
 };
 
 }  // namespace daybook::subscriptions::internal

@@ -114,17 +114,6 @@ TEST_F(PollTest, AnEventStreamResumesAtItsLastEventId) {
   EXPECT_THAT(reply->body, HasSubstr("}\n\nevent: cursor\nid: 0:2:"));
 }
 
-TEST_F(PollTest, ASettingEndsEachEventStreamAfterOnePage) {
-  settings_.edges.end_event_streams = true;
-  Start(TabApp());
-  http::testing::Client waiting(running_->http_port(), absl::Minutes(1));
-  BeginPoll(waiting, "", "Accept: text/event-stream\r\n");
-  Order("a");
-  const auto reply = waiting.ReadReply();
-  ASSERT_TRUE(reply.ok()) << reply.status();
-  EXPECT_THAT(reply->body, HasSubstr(R"("subject":"tab/a")"));
-}
-
 TEST_F(PollTest, AnEventStreamGetsATemporaryErrorWithStatus200) {
   http::testing::Client waiting(running_->http_port(), absl::Minutes(1));
   BeginPoll(waiting, "wait=60", "Accept: text/event-stream\r\n");

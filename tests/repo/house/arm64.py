@@ -25,10 +25,10 @@ BUILD = ROOT / "build" / "arm64" / "debug"
 QEMU = ["qemu-aarch64", "-L", str(SYSROOT)]
 # Emulation is slow, so these are a selection. They cover checksums, the stored bytes, recovery and erasure.
 STORE_TESTS = {
-    "store_contract_test": "RocksEventStoreFormat2Contract.*:RocksKeyValueContract.*",
-    "rocks_store_test": "Crc32cTest.*:EventStoreFormatTest.*:LogFileTest.*:MemoryIndexTest.*",
-    "rocks_store_format2_test": "RocksCrashTest.*EveryAcknowledgedBatch:RocksCrashTest.*FailedSync*:*.ALogCut*:"
-                                "KeptDirectoryTest.HoldsTheSameIn*:LogRewriteTest.NoFileKeeps*",
+    "store_contract_test": "RocksEventStoreContract.*:RocksKeyValueContract.*",
+    "rocks_store_test": "Crc32cTest.*:EventStoreFormatTest.*:LogFileTest.*:MemoryIndexTest.*:"
+                        "RocksCrashTest.*EveryAcknowledgedBatch:RocksCrashTest.*FailedSync*:*.ALogCut*:"
+                        "KeptDirectoryTest.HoldsTheSameIn*:LogRewriteTest.NoFileKeeps*",
 }
 ARGS = argparse.Namespace()
 

@@ -25,6 +25,7 @@ constexpr std::size_t kCachedAggregatesMax = 100'000;
 // 'r' the restarts', 'w' the shared work's, 'a' the resend's, 'e' the truncations'.
 constexpr char kFormatEntry = 'm';
 constexpr char kPositionEntry = 'p';
+constexpr std::uint64_t kDigestOfTopicBytes = 1;  // follows the digest in a position
 constexpr char kDirtyEntry = 'd';
 constexpr char kParkedEntry = 'k';
 constexpr char kFanOutEntry = 'f';
@@ -143,6 +144,7 @@ absl::Status Gateway::Impl::Load(CommandSink* sink) {
     std::uint64_t digest = 0;
     if (!value.empty() && !ConsumeVarint(value, digest)) return Damaged("input position");
     at.digest = static_cast<std::uint32_t>(digest);
+    at.digest_may_be_converted = value.empty();
     at.offset = static_cast<std::int64_t>(offset);
     at.timestamp_ms = static_cast<std::int64_t>(timestamp);
     positions.emplace(std::string(key), at);
@@ -250,6 +252,7 @@ absl::Status Gateway::Impl::IngestBatch(std::span<const Record> records) {
     place.offset = record.offset;
     place.timestamp_ms = record.timestamp_ms;
     place.digest = record.digest;
+    place.digest_may_be_converted = false;
     DAYBOOK_RETURN_IF_ERROR(Handle(record, parser.Take(i, change)));
     positions.insert_or_assign(key, place);
     positions_changed.insert(key);
@@ -267,7 +270,10 @@ void Gateway::Impl::AppendState(store::WriteBatch& batch) {
     AppendVarint(value, at.count);
     AppendVarint(value, at.lsn);
     AppendVarint(value, at.deleted_key);
-    if (at.digest != 0) AppendVarint(value, at.digest);
+    if (at.digest != 0) {
+      AppendVarint(value, at.digest);
+      if (!at.digest_may_be_converted) AppendVarint(value, kDigestOfTopicBytes);
+    }
     batch.Put(state_table, StateKey(kPositionEntry, key), value);
   }
   positions_changed.clear();
@@ -502,7 +508,7 @@ std::vector<InputPosition> Gateway::Positions() const {
   for (const auto& [key, place] : impl_->positions) {
     const std::size_t topic = key.size() - 4;
     list.push_back({key.substr(0, topic), static_cast<std::int32_t>(ReadBigEndian32(key.data() + topic)), place.offset,
-                    place.timestamp_ms, place.digest});
+                    place.timestamp_ms, place.digest, place.digest_may_be_converted});
   }
   std::sort(list.begin(), list.end(), [](const InputPosition& a, const InputPosition& b) {
     return std::tie(a.topic, a.partition) < std::tie(b.topic, b.partition);

@@ -167,6 +167,8 @@ struct InputPosition {
   std::int64_t offset = 0;        // the last one applied: go on after it
   std::int64_t timestamp_ms = 0;  // that record's; 0 = not known
   std::uint32_t digest = 0;       // likewise
+  // Release 0.5.0 stored the digest. For Avro, it is of the converted record, not of the topic's bytes.
+  bool digest_may_be_converted = false;
 };
 
 // A command or a dead letter, read back from where the sink puts them.

@@ -180,7 +180,9 @@ std::vector<bus::Start> LiveInputs::Starts() {
     if (route.lane == nullptr && lanes < lanes_.size()) continue;  // one has not read anything of it
     bus::Start start{{where.first, bus::BusPartition(where.second)}, bus::Offset(place.offset + 1), std::nullopt};
     if (place.timestamp_ms != 0) {
-      start.last = {bus::Offset(place.offset), Timestamp::FromMillis(place.timestamp_ms), place.digest};
+      const bool is_comparable = avro_ == nullptr || !place.digest_may_be_converted;
+      start.last = {bus::Offset(place.offset), Timestamp::FromMillis(place.timestamp_ms),
+                    is_comparable ? place.digest : 0};
     }
     starts.push_back(std::move(start));
   }
@@ -264,7 +266,7 @@ absl::Status LiveInputs::SortReadBack(const bus::Record& record, const Route& ro
   return absl::OkStatus();
 }
 
-absl::Status LiveInputs::Sort(const bus::Record& record) {
+absl::Status LiveInputs::Sort(const bus::Record& record, const bus::Record& original) {
   const auto found = routes_.find(record.topic);
   if (found == routes_.end()) {
     return absl::InternalError(absl::StrCat("a record from an unexpected topic: ", ToAbsl(record.topic)));
@@ -275,7 +277,7 @@ absl::Status LiveInputs::Sort(const bus::Record& record) {
   change.partition = record.partition.value();
   change.offset = record.offset.value();
   change.timestamp_ms = record.timestamp.millis();
-  change.digest = bus::internal::MarkOf(record).digest;
+  change.digest = bus::internal::MarkOf(original).digest;
   change.key = record.key;
   change.value = record.value;
   change.headers.reserve(record.headers.size());
@@ -345,7 +347,7 @@ absl::Status LiveInputs::CheckSnapshot(Lane& lane) {
 absl::StatusOr<bus::RecordBatch> LiveInputs::Poll(bus::Consumer& consumer, absl::Duration timeout) {
   absl::StatusOr<bus::RecordBatch> batch = consumer.Poll({.timeout = timeout});
   if (!batch.ok()) return WithAdvice(database(), batch.status());
-  for (const bus::Record& record : batch->records()) DAYBOOK_RETURN_IF_ERROR(Sort(record));
+  for (const bus::Record& record : batch->records()) DAYBOOK_RETURN_IF_ERROR(Sort(record, record));
   return batch;
 }
 
@@ -361,9 +363,10 @@ absl::StatusOr<bus::RecordBatch> LiveInputs::PollChanges(absl::Duration timeout)
     held_ = *std::move(polled);
   }
   if (!avro_->FetchSchemas(held_, timeout)) return bus::RecordBatch();
-  bus::RecordBatch batch = avro_->Convert(std::exchange(held_, {}));
+  const std::vector<bus::Record> originals(held_.records().begin(), held_.records().end());
+  bus::RecordBatch batch = avro_->Convert(std::exchange(held_, {}));  // it keeps the originals' bytes alive
   has_converted_backlog_ = changes_->CaughtUp();
-  for (const bus::Record& record : batch.records()) DAYBOOK_RETURN_IF_ERROR(Sort(record));
+  for (std::size_t i = 0; i < originals.size(); ++i) DAYBOOK_RETURN_IF_ERROR(Sort(batch.records()[i], originals[i]));
   return batch;
 }
 

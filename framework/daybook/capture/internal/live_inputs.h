@@ -106,7 +106,8 @@ class LiveInputs {
   // Like Poll, but holds a batch back until its Avro schemas are known, and returns empty ones meanwhile.
   absl::StatusOr<bus::RecordBatch> PollChanges(absl::Duration timeout);
   absl::Status CheckHistory(const std::vector<bus::Start>& starts, absl::Duration timeout);
-  absl::Status Sort(const bus::Record& record);
+  // `original` is the record as its topic has it, before any conversion.
+  absl::Status Sort(const bus::Record& record, const bus::Record& original);
   absl::Status SortReadBack(const bus::Record& record, const Route& route);
   absl::Status Apply(Lane& lane, absl::FunctionRef<absl::Status()> make_room);
   void GuardMirror(Lane& lane, const ConnectorReport& report);

@@ -8,12 +8,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/json_text.h"
+#include "daybook/base/reason.h"
+#include "daybook/base/strings.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/bus/send_and_wait.h"
 #include "daybook/capture/internal/avro_records.h"
 #include "daybook/capture/tests/parcel_database.h"
 #include "daybook/cdc/change_record.h"
 #include "daybook/http/server.h"
+#include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/temporary_directory.h"
 
@@ -103,7 +106,8 @@ class AvroCaptureTest : public ::testing::Test {
                          id == "8" ? R"(,"schemaType":"PROTOBUF"})" : "}")};
   }
   void Send(const std::string& value) {
-    const bus::OutgoingRecord record = {.topic = kTopic, .key = R"({"id":1})", .value = value};
+    const bus::OutgoingRecord record = {
+        .topic = kTopic, .key = R"({"id":1})", .value = value, .timestamp = Timestamp::FromMillis(1000)};
     ASSERT_EQ(bus::SendAndWait(*bus_, "test", {&record, 1}, absl::Minutes(1)), absl::OkStatus());
   }
   void Start() {
@@ -116,6 +120,26 @@ class AvroCaptureTest : public ::testing::Test {
     EXPECT_FALSE(live_->status().caught_up);
     EXPECT_EQ(live_->status().phase, LiveGatewayStatus::Phase::kStandby);
     EXPECT_EQ(counters().applied + counters().dead_letters, 0);
+  }
+  void AwaitRecords(std::uint64_t count) {
+    ASSERT_TRUE(testing::Eventually([&] {
+      return live_->status().phase == LiveGatewayStatus::Phase::kStopped ||
+             (live_->Readiness().ok() && counters().records == count);
+    }));
+    ASSERT_EQ(live_->Readiness(), absl::OkStatus());
+  }
+  // Release 0.5.0 ended a position with the digest of the converted record.
+  void StorePositionLikeRelease050() {
+    live_.reset();
+    const auto rows = store::OpenRocksKeyValue({.path = directory_.path() + "/gateway-north"}).value();
+    std::string position;
+    for (const std::uint64_t field : {0, 1000, 0, 0, 0, 12345}) AppendVarint(position, field);
+    const store::TableId table = rows->OpenTable("cdc.state").value();
+    const std::string key = absl::StrCat("p", kTopic, std::string(4, '\0'));
+    ASSERT_TRUE(rows->Get(table, key).value().has_value());
+    store::WriteBatch batch;
+    batch.Put(table, key, position);
+    ASSERT_EQ(rows->Write(batch, store::Durability::kSynced), absl::OkStatus());
   }
   cdc::GatewayCounters counters() const { return live_->status().instances.front().counters; }
 
@@ -141,6 +165,33 @@ TEST_F(AvroCaptureTest, AnOutageOrAWrongPasswordPausesCaptureAcrossARestart) {
   std::ofstream(options_.schema_registry.password_file) << "right";
   EXPECT_TRUE(testing::Eventually([&] { return live_->Readiness().ok() && counters().applied == 1; }));
   EXPECT_EQ(counters().dead_letters, 0);
+}
+
+TEST_F(AvroCaptureTest, ARestartContinuesButNotInAnotherTopicWithTheSameTimestamps) {
+  for (int start = 0; start < 2; ++start) {
+    Send(Framed(7, ClientDatum()));
+    Start();
+    ASSERT_NO_FATAL_FAILURE(AwaitRecords(1));
+    live_.reset();
+  }
+  ASSERT_EQ(bus_->admin().DeleteTopic(kTopic, absl::Minutes(1)), absl::OkStatus());
+  ASSERT_EQ(bus_->admin().CreateTopic({.topic = kTopic}, absl::Minutes(1)), absl::OkStatus());
+  for (int record = 0; record < 2; ++record) Send(Framed(6, ClientDatum()));
+  Start();
+  EXPECT_TRUE(testing::Eventually([&] { return ReasonOf(live_->Readiness()) == "TOPIC_RECREATED"; }));
+}
+
+TEST_F(AvroCaptureTest, ItContinuesFromAPositionOfRelease050) {
+  Send(Framed(7, ClientDatum()));
+  Start();
+  ASSERT_NO_FATAL_FAILURE(AwaitRecords(1));
+  ASSERT_NO_FATAL_FAILURE(StorePositionLikeRelease050());
+  Start();
+  ASSERT_NO_FATAL_FAILURE(AwaitRecords(0));
+  Send(Framed(7, ClientDatum()));
+  ASSERT_NO_FATAL_FAILURE(AwaitRecords(1));
+  Start();
+  AwaitRecords(0);
 }
 
 TEST_F(AvroCaptureTest, OnlyDamagedRecordsAndSkippedSchemasAreDeadLettered) {

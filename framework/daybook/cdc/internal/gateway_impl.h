@@ -125,6 +125,7 @@ struct Gateway::Impl {
     std::int64_t offset = 0;
     std::int64_t timestamp_ms = 0;
     std::uint32_t digest = 0;
+    bool digest_may_be_converted = false;
     // Of a partition of changes.
     std::uint64_t count = 0;        // of the source's log positions: see Restart
     std::uint64_t lsn = 0;          // the highest of that count

@@ -39,7 +39,6 @@ constexpr Scenario kScenarios[] = {
     {"commands", "commands/s versus a bare writer and a raw log", BenchCommands},
     {"cold", "CPU time of commands on new and evicted aggregates versus cached ones", BenchCold},
     {"batches", "commands/s in batches over HTTP versus one command per request", BenchBatches},
-    {"formats", "commands/s on format 2 of the event store versus format 1", BenchFormats},
     {"replay", "events/s replaying the whole log versus a raw scan", BenchReplay},
     {"page", "client/beneficiaries of 50 over HTTP versus bare Beast", BenchPage},
     {"gateway", "records/s through the gateway versus parsing only", BenchGateway},

@@ -7,6 +7,17 @@ from stack import trace_tree, web
 from stack.base import HOST, Problem, free_ports, replace_text
 from stack.component import Component
 
+# The settings that give `beneficiary` each of its roles. This command service has no API.
+ROLES = {
+    "command": {"consume_commands": "true", "publish_events": "true", "http_address": "", "grpc_address": ""},
+    "query": {"queries_only": "true"},
+    "gateway": {"gateway_only": "true"},
+}
+
+
+def role_flags(role: str) -> list[str]:
+    return [f"--{name}={value}" for name, value in ROLES[role].items()]
+
 
 class Service(Component):
     """One process. It gets --data_dir and an address for each of its edges, on ports that stay the same.

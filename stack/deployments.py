@@ -8,7 +8,7 @@ from stack.base import HOST
 from stack.bos import Bos
 from stack.component import Component
 from stack.connect import Connect, Source
-from stack.daybook import Service
+from stack.daybook import ROLES, Service
 from stack.kafka import Broker
 from stack.screening import Provider
 from stack.subscriber import Subscriber
@@ -62,7 +62,7 @@ class Deployments:
 
         gateway = self._gateway(gateway_flags)
         edges = (*API_EDGES, "writes", *(["cluster"] if stack.cluster else []))
-        instances = [self._service(name, lambda: self._command_side_flags(gateway, provider), edges, "beneficiary")
+        instances = [self._service(name, lambda: self._command_side_flags(gateway, provider), edges)
                      for name in command_side_names(stack.cluster)]
         query = self._query(instances, lambda: {"writes_address": addresses(instances, "writes")})
         switch = self._switch(gateway, instances, query, lambda: {"writer_admin": addresses(instances, "admin")})
@@ -73,11 +73,12 @@ class Deployments:
                 (subscriber, [*instances]), (query, [*instances]), (switch, [stack.bos[0], query])]
 
     def command_service(self) -> Components:
-        """A read-only copy of BOS around `beneficiary-command`, for that program's tests and benchmarks."""
+        """A read-only copy of BOS around a command service without an API, for tests and benchmarks."""
         stack = self._stack
         gateway = self._gateway()
         command = self._service("beneficiary-command", lambda: {
-            "kafka_brokers": stack.kafka.bootstrap, "upstream_admin": gateway.address("admin")}, ("admin",))
+            **ROLES["command"], "kafka_brokers": stack.kafka.bootstrap, "upstream_admin": gateway.address("admin")},
+            ("admin",))
         query = self._query([command])
         return [(gateway, [stack.connect]), (command, [stack.kafka]), (query, [stack.kafka]),
                 (self._switch(gateway, [command], query), [stack.bos[0], query])]
@@ -97,11 +98,11 @@ class Deployments:
     def _gateway(self, extra: Callable[[], Flags] = dict) -> Service:
         sources = ",".join(f"{source.instance}:{source.prefix}" for source in self._stack.sources)
         return self._service("beneficiary-gateway", lambda: {
-            "kafka_brokers": self._stack.kafka.bootstrap, "bos": sources, **extra()}, ("admin",))
+            **ROLES["gateway"], "kafka_brokers": self._stack.kafka.bootstrap, "bos": sources, **extra()}, ("admin",))
 
     def _query(self, command_side: list[Service], extra: Callable[[], Flags] = dict) -> Service:
         return self._service("beneficiary-query", lambda: {
-            "kafka_brokers": self._stack.kafka.bootstrap, "compat_instance": self._stack.instances[0],
+            **ROLES["query"], "kafka_brokers": self._stack.kafka.bootstrap, "compat_instance": self._stack.instances[0],
             "upstream_admin": addresses(command_side, "admin"), **extra()}, API_EDGES)
 
     def _switch(self, gateway: Service, command_side: list[Service], query: Service,
@@ -109,9 +110,8 @@ class Deployments:
         return self._service("beneficiary-switch", lambda: {
             "bos_address": f"{HOST}:{self._stack.bos[0].port}", "daybook_address": query.address("http"),
             "gateway_admin": gateway.address("admin"), "command_admin": addresses(command_side, "admin"),
-            "query_admin": query.address("admin"), **extra()}, ("http", "admin"))
+            "query_admin": query.address("admin"), **extra()}, ("http", "admin"), "beneficiary-switch")
 
-    def _service(self, name: str, flags: Callable[[], Flags], edges: tuple[str, ...], program: str = "") -> Service:
-        binary = self._binaries / (program or name)
-        return Service(self._stack.directory / name, name, binary, lambda: {"edition": 2027, **flags()}, edges,
-                       self._attached)
+    def _service(self, name: str, flags: Callable[[], Flags], edges: tuple[str, ...],
+                 program: str = "beneficiary") -> Service:
+        return Service(self._stack.directory / name, name, self._binaries / program, flags, edges, self._attached)

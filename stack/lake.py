@@ -45,8 +45,7 @@ class Beneficiary(Component):
             raise Problem(f"{program} is missing.", f"Run ./dev build --{BUILD.name} beneficiary.")
         self.http, self.grpc, self.admin = (f"{HOST}:{port}" for port in free_ports(3))
         self._command = [str(program.resolve()), f"--data_dir={self.directory}/data", f"--http_address={self.http}",
-                         f"--grpc_address={self.grpc}", f"--admin_address={self.admin}", "--subscriptions",
-                         "--edition=2027", *flags]
+                         f"--grpc_address={self.grpc}", f"--admin_address={self.admin}", "--subscriptions", *flags]
 
     def command(self) -> list[str]:
         return self._command

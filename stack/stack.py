@@ -52,7 +52,6 @@ class Stack:
         self.binaries = binaries or kept.get("binaries")
         self.deployment = kept.get("deployment", deployment)
         self.log_partitions = kept.get("log_partitions") or log_partitions or 2 * self.cluster or 1
-        self._is_outdated = bool(kept.get("binaries")) and "deployment" not in kept
         self.kafka = Broker(self.directory / "kafka", broker_options or Options(), attached)
         self.postgres = Postgres(self.directory / "postgres", attached)
         self.bos = [Bos(self.directory / f"bos-{name}", self.postgres, name, attached) for name in self.instances]
@@ -93,9 +92,6 @@ class Stack:
 
     def up(self, clients=20, beneficiaries=200):
         """Starts what does not run, and returns when all of it serves. Seeds BOS before it is captured, if empty."""
-        if self._is_outdated:
-            raise Problem(f"the stack in {self.directory} was created by an earlier version, with other processes",
-                          USE_ANOTHER_DIRECTORY)
         with self._locked():
             choice = {"instances": self.instances, "binaries": self.binaries and str(self.binaries),
                       "cluster": self.cluster, "deployment": self.deployment, "log_partitions": self.log_partitions}
@@ -136,7 +132,6 @@ class Stack:
     def stop(self):
         """Ends every process and keeps what they stored."""
         with self._locked():
-            self._stop_unlisted()
             for component, _ in reversed(self.components):
                 component.stop()
 
@@ -144,16 +139,10 @@ class Stack:
         """Ends every process and removes all that they stored."""
         if self.directory.exists():
             with self._locked():
-                self._stop_unlisted()
                 self.connect.stop()  # in peace: it has something to leave for the next one
                 for component, _ in reversed(self.components):
                     component.remove()
             shutil.rmtree(self.directory, ignore_errors=True)
-
-    def _stop_unlisted(self):
-        """Stops the processes that an earlier version started in this stack."""
-        if self._is_outdated:
-            Component(self.directory / "beneficiary-command").stop()
 
     @contextlib.contextmanager
     def _locked(self):

@@ -2,8 +2,8 @@
 
 The records are copies of the recording in tests/fixtures/bos-a, each with its own keys, clients, transactions and
 offsets. They are parsed, ingested from memory, and then produced to a temporary broker, from which the real services
-catch up. First, beneficiary-gateway runs on an empty directory until every record is applied and every command is
-published. Then beneficiary-command and beneficiary-query run together until every read model shows the last event.
+catch up. First, the gateway runs on an empty directory until every record is applied and every command is
+published. Then the command service and a query service run together until every read model shows the last event.
 The benchmark stops its processes and removes its data when it ends.
 """
 
@@ -20,7 +20,7 @@ import urllib.request
 from bench.harness.processor import cpu_seconds
 from stack import web
 from stack.base import RELEASE, ROOT, Problem, say
-from stack.daybook import Service
+from stack.daybook import ROLES, Service
 from stack.kafka import Broker, Options
 
 BINARIES = RELEASE / "examples" / "beneficiary"
@@ -95,13 +95,14 @@ class Processes:
         self.broker = broker
         self.broker.ensure_topics(described["topics"], {"retention.ms": "-1"})
 
-        def service(name, *edges, **flags):
-            return Service(directory / name, name, BINARIES / name,
-                           lambda: {"kafka_brokers": broker.bootstrap, **flags}, edges)
+        def service(role, *edges, **flags):
+            name = f"beneficiary-{role}"
+            return Service(directory / name, name, BINARIES / "beneficiary",
+                           lambda: {**ROLES[role], "kafka_brokers": broker.bootstrap, **flags}, edges)
 
-        self.gateway = service("beneficiary-gateway", "admin", bos=f"{BOS}:{prefix}")
-        self.command = service("beneficiary-command", "admin")
-        self.query = service("beneficiary-query", "http", "grpc", "admin", compat_instance=BOS)
+        self.gateway = service("gateway", "admin", bos=f"{BOS}:{prefix}")
+        self.command = service("command", "admin")
+        self.query = service("query", "http", "grpc", "admin", compat_instance=BOS)
 
     def stop(self):
         for component in (self.query, self.command, self.gateway):
@@ -211,9 +212,9 @@ def live_path(arguments, described):
         stack.callback(processes.stop)
         say(f"producing {described['records']} records to its topics")
         produced = tool(arguments, "produce", f"--kafka_brokers={broker.bootstrap}")
-        say("beneficiary-gateway is catching up")
+        say("the gateway is catching up")
         gateway = catch_up_gateway(processes, described["records"], arguments.limit)
-        say("beneficiary-command and beneficiary-query are catching up")
+        say("the command service and the query service are catching up")
         queries = catch_up_queries(processes, gateway["commands"], arguments.limit)
         shown = check_copies(processes, described)
         return {"produced": produced, "gateway": gateway, "queries": queries, "beneficiaries": shown}

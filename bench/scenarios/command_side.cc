@@ -28,7 +28,7 @@ CommandId IdOf(std::uint64_t i) {
 // the program was killed.
 CommandSide::CommandSide(CommandSideOptions options)
     : options_(std::move(options)), next_(static_cast<std::uint64_t>(Clock::System().Now().micros())) {
-  auto store = store::OpenRocksEventStore({.path = options_.path, .format = options_.format});
+  auto store = store::OpenRocksEventStore({.path = options_.path});
   DAYBOOK_CHECK(store.ok(), store.status().ToString());
   store_ = *std::move(store);
   auto partition = runtime::Partition::Start({.spill_directory = options_.path}, *store_);

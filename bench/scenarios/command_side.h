@@ -20,7 +20,6 @@ namespace daybook::bench {
 
 struct CommandSideOptions {
   std::string path;
-  std::uint32_t format = store::RocksEventStoreOptions().format;
   std::uint64_t aggregates = kAggregates;
   std::size_t event_bytes = kEventBytes;
 };

@@ -1,5 +1,3 @@
-#include <sys/resource.h>
-
 #include <string>
 #include <utility>
 #include <vector>
@@ -81,48 +79,6 @@ void BenchCommands(const Settings& settings, Report& report) {
   side.Run(1024, settings.duration);
   RunBareWriter(writer, 0, 1024, settings.duration);
   for (const int in_flight : {1, 64, 256, 1024}) Measure(settings, in_flight, side, writer, log, report);
-}
-
-// Of this process, in seconds.
-double ProcessorTime() {
-  rusage used = {};
-  DAYBOOK_CHECK(getrusage(RUSAGE_SELF, &used) == 0, "getrusage");
-  const auto seconds = [](const timeval& time) { return time.tv_sec + time.tv_usec * 1e-6; };
-  return seconds(used.ru_utime) + seconds(used.ru_stime);
-}
-
-void BenchFormats(const Settings& settings, Report& report) {
-  CommandSide newer({.path = NewDirectory(settings), .format = 2});
-  CommandSide older({.path = NewDirectory(settings), .format = 1});
-  newer.Run(1024, settings.duration);
-  older.Run(1024, settings.duration);
-  for (const int in_flight : {1, 64, 256, 1024}) {
-    Latencies latencies;
-    std::vector<double> processor_time[2];  // commands for a second of it; format 2 first
-    Row row;
-    row.scenario = absl::StrCat("store format 2, ", in_flight, " in flight");
-    row.unit = "commands/s";
-    row.floor = "format 1";
-    const auto run = [&](CommandSide& side) {
-      const double before = ProcessorTime();
-      const LoopResult result = side.Run(in_flight, settings.duration);
-      const double commands = result.per_second * absl::ToDoubleSeconds(settings.duration);
-      processor_time[&side == &newer ? 0 : 1].push_back(commands / (ProcessorTime() - before));
-      if (&side == &newer) latencies.Add(result);
-      return result.per_second;
-    };
-    row = MeasurePairs(
-        std::move(row), settings.rounds, [&] { return run(newer); }, [&] { return run(older); });
-    latencies.Put(row);
-    report.Add(row);
-
-    row.scenario += ", by CPU time";
-    std::size_t next[2] = {0, 0};
-    row = MeasurePairs(
-        std::move(row), settings.rounds, [&] { return processor_time[0][next[0]++]; },
-        [&] { return processor_time[1][next[1]++]; });
-    report.Add(std::move(row));
-  }
 }
 
 void BenchAppend(const Settings& settings, Report& report) {

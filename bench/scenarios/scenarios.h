@@ -19,7 +19,6 @@ void BenchAppend(const Settings& settings, Report& report);    // one synced app
 void BenchCommands(const Settings& settings, Report& report);  // commands/s beside the bare writer and the raw log
 void BenchCold(const Settings& settings, Report& report);      // new and evicted aggregates beside cached ones
 void BenchBatches(const Settings& settings, Report& report);   // commands/s in batches beside single requests
-void BenchFormats(const Settings& settings, Report& report);   // commands/s of both formats of the event store
 void BenchReplay(const Settings& settings, Report& report);    // events/s beside a scan of the same log
 void BenchPage(const Settings& settings, Report& report);      // client/beneficiaries beside bare Beast
 void BenchGateway(const Settings& settings, Report& report);   // records/s beside parsing them

@@ -53,8 +53,8 @@ app::PipelineOptions BeneficiaryPipeline() {
                     "requests until an operator has repaired it."},
                    {"CLIENT_NOT_ALLOWED", std::string(Denied().message())},
                    {"NOT_SERVED_HERE",
-                    "This process only serves queries. Send writes and operation lookups to the process beneficiary, "
-                    "or start this one and beneficiary-command with --writes_address."},
+                    "This process only serves queries. Send writes and operation lookups to the command service, "
+                    "or start both with --writes_address."},
                    {"NOT_YET_SHOWN", "The read model {} has not caught up with the consistency token yet; try again."},
                    {"READ_MODEL_STOPPED",
                     "The read model {} has stopped, and lacks changes. This process cannot serve it until an operator "

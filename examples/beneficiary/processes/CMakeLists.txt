@@ -1,14 +1,14 @@
-# The programs: what the folders next to this one hold, put together by the framework's host.
-add_library(beneficiary_commands STATIC commands.cc)
-add_library(beneficiary::commands ALIAS beneficiary_commands)
-target_link_libraries(beneficiary_commands
+# The program: what the folders next to this one hold, put together by the framework's host.
+add_library(beneficiary_topics STATIC topics.cc)
+add_library(beneficiary::topics ALIAS beneficiary_topics)
+target_link_libraries(beneficiary_topics
   PUBLIC beneficiary::domain daybook::topics
   PRIVATE daybook_warnings)
 
 if(DAYBOOK_BUILD_TESTS)
-  daybook_test(beneficiary_command_side_test
-    SOURCES tests/command_side_test.cc
-    DEPS beneficiary::commands daybook::testing daybook::testing_bus)
+  daybook_test(beneficiary_topics_test
+    SOURCES tests/topics_test.cc
+    DEPS beneficiary::topics daybook::testing daybook::testing_bus)
 endif()
 if(NOT DAYBOOK_BUILD_API)
   return()
@@ -21,21 +21,12 @@ target_link_libraries(beneficiary_service
   PUBLIC beneficiary::api daybook::app
   PRIVATE beneficiary::domain beneficiary::read_models daybook::auth daybook_warnings)
 
-function(beneficiary_program name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;DEPS")
-  add_executable(${name} ${arg_SOURCES})
-  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/examples/beneficiary)
-  target_compile_definitions(${name} PRIVATE BENEFICIARY_VERSION="${PROJECT_VERSION}")
-  target_link_libraries(${name} PRIVATE ${arg_DEPS} daybook_warnings)
-  daybook_use_jemalloc(${name})
-endfunction()
-
-beneficiary_program(beneficiary SOURCES beneficiary.cc
-  DEPS beneficiary::capture beneficiary::commands beneficiary::screening beneficiary::service beneficiary::write_back
-       daybook::erasure daybook::subscriptions daybook::topics)
-beneficiary_program(beneficiary-command SOURCES command.cc DEPS beneficiary::commands daybook::auth)
-beneficiary_program(beneficiary-gateway SOURCES gateway.cc DEPS beneficiary::capture daybook::auth)
-beneficiary_program(beneficiary-query SOURCES query.cc DEPS beneficiary::service daybook::topics)
+add_executable(beneficiary beneficiary.cc)
+set_target_properties(beneficiary PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/examples/beneficiary)
+target_link_libraries(beneficiary
+  PRIVATE beneficiary::capture beneficiary::screening beneficiary::service beneficiary::topics beneficiary::write_back
+          daybook::erasure daybook::subscriptions daybook_warnings)
+daybook_use_jemalloc(beneficiary)
 
 if(DAYBOOK_BUILD_TESTS)
   # From recorded change records to the read models, in one process.

@@ -7,7 +7,7 @@
 
 namespace beneficiary {
 
-// Every program gets the aggregates and their upcasters from here.
+// The service and the tests without an API get the aggregates from here.
 inline void AddAggregates(daybook::App& app) {
   app.Add<Beneficiary>({.snapshots = daybook::runtime::SnapshotPolicy::Recommended()}).Add<Client>();
 }

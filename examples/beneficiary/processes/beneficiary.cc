@@ -1,11 +1,11 @@
-// beneficiary: the whole service. Its settings choose the modes of each process.
+// beneficiary: the whole service. Its settings choose the role of each process.
 #include <functional>
 #include <memory>
 #include <utility>
 
 #include "beneficiary/capture/bos.h"
 #include "beneficiary/processes/beneficiary_app.h"
-#include "beneficiary/processes/commands.h"
+#include "beneficiary/processes/topics.h"
 #include "beneficiary/screening/add_screening.h"
 #include "beneficiary/write_back/add_write_back.h"
 #include "beneficiary/write_back/refusal_reader.h"
@@ -33,8 +33,7 @@ int main(int argc, char** argv) {
   auto subscriptions = daybook::subscriptions::ServeIf([] { return daybook::FlagValue(FLAGS_subscriptions); });
   daybook::App app = beneficiary::BeneficiaryApp(StartRefusalReader, subscriptions.get());
   app.With(daybook::topics::Cluster());
-  const daybook::topics::CommandService topics = beneficiary::BeneficiaryCommands();
-  app.With(daybook::topics::Kafka({.command_topics = topics.command_topics, .routes = topics.routes}));
+  app.With(daybook::topics::Kafka(beneficiary::BeneficiaryTopics()));
   app.With(daybook::capture::Capture(beneficiary::Bos()));
   app.With(std::move(subscriptions));
   app.With(daybook::erasure::Sweep());

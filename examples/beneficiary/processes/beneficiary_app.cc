@@ -18,12 +18,12 @@ namespace beneficiary {
 
 daybook::App BeneficiaryApp(api::StartRefusalFinder start_refusal_finder,
                             const daybook::app::Extension* subscriptions) {
-  daybook::App app(
-      {.name = "beneficiary",
-       .about = "Serves the beneficiaries of clients over REST and gRPC, in one process.",
-       .version = BENEFICIARY_VERSION,
-       .captures = "bos",
-       .renamed_settings = {{"sources", "bos"}, {"records", "bos_records"}, {"instance", "bos_instance"}}});
+  daybook::App app({.name = "beneficiary",
+                    .about = "Serves the beneficiaries of clients over REST and gRPC.",
+                    .version = BENEFICIARY_VERSION,
+                    .captures = "bos",
+                    .renamed_settings = {{"sources", "bos"}, {"records", "bos_records"}, {"instance", "bos_instance"}},
+                    .former_env_prefixes = {"BENEFICIARY_COMMAND", "QUERY", "GATEWAY"}});
   AddAggregates(app);
   app.Project<DetailProjection, Beneficiary>();
   app.Project<ListProjectionV1, Beneficiary>();

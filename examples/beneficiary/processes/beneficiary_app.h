@@ -6,8 +6,8 @@
 
 namespace beneficiary {
 
-// The service without its sources: aggregates, read models and API. Every process that has them gets them here.
-// Only one that can write back to BOS has `start_refusal_finder`.
+// The service without its sources: aggregates, read models and API.
+// It needs `start_refusal_finder` only if it can write back to BOS.
 daybook::App BeneficiaryApp(api::StartRefusalFinder start_refusal_finder = nullptr,
                             const daybook::app::Extension* subscriptions = nullptr);
 

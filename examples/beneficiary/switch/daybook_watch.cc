@@ -75,9 +75,9 @@ absl::StatusOr<std::unique_ptr<DaybookWatch>> DaybookWatch::Start(const DaybookP
     watch->stages_.push_back({{name, program}, std::move(started)});
     return absl::OkStatus();
   };
-  DAYBOOK_RETURN_IF_ERROR(add("gateway", "beneficiary-gateway", processes.gateways));
+  DAYBOOK_RETURN_IF_ERROR(add("gateway", "the gateway", processes.gateways));
   DAYBOOK_RETURN_IF_ERROR(add("command service", "the command service", processes.command_services));
-  DAYBOOK_RETURN_IF_ERROR(add("query service", "beneficiary-query", processes.query_services));
+  DAYBOOK_RETURN_IF_ERROR(add("query service", "the query service", processes.query_services));
   return watch;
 }
 

@@ -14,12 +14,12 @@ namespace beneficiary::switching {
 // A kind of process, of which one that is ready is enough.
 struct Role {
   std::string name;     // "gateway"
-  std::string program;  // "beneficiary-gateway"
+  std::string program;  // "the gateway"
 };
 
 // Finds the root cause among all reasons that the processes of a role report. nullopt: one of them is ready.
 //
-//   if (const auto trouble = Diagnose({"gateway", "beneficiary-gateway"}, watch->reports(), MonotonicNow())) …
+//   if (const auto trouble = Diagnose({"gateway", "the gateway"}, watch->reports(), MonotonicNow())) …
 //
 // It advises waiting only if every reason is known to pass by itself. Precondition: `reports` is not empty.
 std::optional<Trouble> Diagnose(const Role& role, const std::vector<daybook::app::ProcessReport>& reports,

@@ -82,7 +82,7 @@ std::uint64_t UnreportedPartitions(const std::vector<ProcessReport>& reports) {
     if (error) continue;
     const json::value* const all = page.find_pointer("/partitions", error);
     const json::value* const led = page.find_pointer("/led_partitions", error);
-    if (all == nullptr || !all->is_int64() || led == nullptr || !led->is_array()) return 0;  // an older release
+    if (all == nullptr || !all->is_int64() || led == nullptr || !led->is_array()) continue;
     partitions = std::max(partitions, static_cast<std::uint64_t>(all->get_int64()));
     for (const json::value& number : led->get_array()) {
       if (number.is_int64()) reported.insert(number.get_int64());

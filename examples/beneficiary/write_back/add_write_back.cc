@@ -57,7 +57,7 @@ absl::StatusOr<http::ClientOptions> ReadOptions() {
   if (daybook::SettingText("consume_commands") == "true" &&
       !daybook::SettingText("switch_admin").value_or("").empty()) {
     return absl::InvalidArgumentError(
-        "--switch_admin has no effect with --consume_commands: give it to beneficiary-gateway");
+        "--switch_admin has no effect with --consume_commands: give it to the process with --gateway_only");
   }
   http::ClientOptions options;
   options.address = FlagValue(FLAGS_write_back_address);

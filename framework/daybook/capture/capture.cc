@@ -2,6 +2,7 @@
 
 #include <iostream>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "daybook/capture/file_feed.h"
 #include "daybook/capture/gateway_status.h"
 #include "daybook/capture/instance_gateway.h"
+#include "daybook/capture/internal/gateway_role.h"
 #include "daybook/capture/internal/incomplete_page.h"
 #include "daybook/capture/internal/log_lineage.h"
 #include "daybook/capture/live_part.h"
@@ -60,6 +62,7 @@ class CaptureInApp final : public app::Extension {
   void AdjustSettings(const App& app, app::Settings& settings) override;
   absl::Status ReadSettings(const app::Settings& settings) override;
   std::optional<absl::Status> RunInstead(const App& app, const app::Settings& settings) override;
+  absl::Status Configure(app::EngineOptions& options, app::Host& host) override;
   absl::Status Start(app::Engine& engine, app::Host& host) override;
 
  private:
@@ -78,6 +81,7 @@ class CaptureInApp final : public app::Extension {
   bus::KafkaOptions kafka_;  // without brokers: no live topics
   bool others_use_brokers_ = false;
   absl::Duration drain_timeout_;
+  std::optional<internal::GatewayRole> gateway_;  // with --gateway_only
 };
 
 void CaptureInApp::AdjustSettings(const App& /*app*/, app::Settings& settings) {
@@ -85,6 +89,7 @@ void CaptureInApp::AdjustSettings(const App& /*app*/, app::Settings& settings) {
   for (const char* const setting : {"sources", "records", "instance"}) settings.roles.DeclareIfSet(kCapture, setting);
   settings.roles.DeclareIfSet(kDryRun, "dry_run");
   settings.roles.DeclareIfSet(kMissingRows, "missing_rows");
+  internal::DeclareGatewayRole(settings);
 }
 
 absl::Status CaptureInApp::ReadSettings(const app::Settings& settings) {
@@ -97,6 +102,10 @@ absl::Status CaptureInApp::ReadSettings(const app::Settings& settings) {
   DAYBOOK_ASSIGN_OR_RETURN(live_, ReadLiveSettings(database_));
   live_.data_dir = settings.data_dir;
   using enum app::internal::ProcessRole;
+  gateway_.reset();
+  if (settings.roles.Has(kGateway)) {
+    DAYBOOK_ASSIGN_OR_RETURN(gateway_, internal::ReadGatewayRole(live_, settings));
+  }
   others_use_brokers_ =
       settings.roles.Has(kConsumer) || settings.roles.Has(kPublisher) || settings.roles.Has(kTopicListener);
   if (settings.continuous_backup && !records_.empty() && !dry_run_) {
@@ -130,13 +139,15 @@ absl::Status CaptureInApp::Check() const {
 
 std::optional<absl::Status> CaptureInApp::RunInstead(const App& app, const app::Settings& settings) {
   if (dry_run_) return DryRun({.database = &database_, .instance = instance_}, records_, std::cout);
-  if (missing_rows_ == MissingRowsAction::kNone) return std::nullopt;
+  if (missing_rows_ == MissingRowsAction::kNone) {
+    return gateway_ ? std::optional(internal::RunGatewayRole(*gateway_, app, settings)) : std::nullopt;
+  }
   if (live_.sources.empty()) {
     return HandleStoredMissingRows(app, database_, settings.data_dir, instance_, missing_rows_, std::cout);
   }
   return HandleMissingRows(
       {.admin_address = settings.edges.admin_address,
-       .path = kGatewayPage,
+       .path = gateway_ ? "/status" : kGatewayPage,
        .uses_tls = settings.edges.admin_tls.has_value()},
       database_, live_.sources, missing_rows_, [this] { return bus::OpenKafkaBus(kafka_); }, std::cout);
 }
@@ -145,12 +156,16 @@ absl::Status CaptureInApp::NeedsBoth() const {
   return absl::InvalidArgumentError(absl::StrCat("live topics need both --kafka_brokers and ", Setting("sources")));
 }
 
+absl::Status CaptureInApp::Configure(app::EngineOptions& options, app::Host& /*host*/) {
+  return captures() ? internal::CheckIsNoGatewayDirectory(options.data_dir) : absl::OkStatus();
+}
+
 absl::Status CaptureInApp::Start(app::Engine& engine, app::Host& host) {
   if (!captures())
     return engine.is_shared() || others_use_brokers_ || kafka_.brokers.empty() ? absl::OkStatus() : NeedsBoth();
   if (engine.is_shared()) {  // through a program's own SharedLog, which declares no role
     return absl::InvalidArgumentError(
-        absl::StrCat("a cluster cannot capture a database: run ", database_.service, "-gateway"));
+        absl::StrCat("a cluster cannot capture a database: run `", database_.service, " --gateway_only` beside it"));
   }
   // The engine refuses every command and is not ready. The changes stay in their topics or file until that is resolved.
   if (!engine.conflict().ok()) return absl::OkStatus();

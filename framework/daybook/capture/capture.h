@@ -13,7 +13,8 @@ namespace daybook::capture {
 //   app.With(capture::Capture(Shop()));
 //
 // The program then has settings for live topics (--sources, --kafka_brokers …) and for recorded changes (--records,
-// --instance). docs/guides/change-data-capture.md explains them. `database` must outlive the app.
+// --instance). With --gateway_only, the process is only a gateway, which publishes the commands to topics.
+// docs/guides/change-data-capture.md explains them. `database` must outlive the app.
 std::unique_ptr<app::Extension> Capture(const Database& database);
 
 }  // namespace daybook::capture

@@ -43,7 +43,7 @@ struct Database {
   std::function<Mappings(const std::string& instance)> mappings;
   // Derives a transaction's description from a logical message; see cdc::GatewayOptions. May be empty.
   std::function<std::string(std::string_view prefix, std::string_view content)> describe;
-  // The command topic for each stream category, used if the gateway runs as a separate program.
+  // The command topic for each stream category, used with --gateway_only.
   std::map<std::string, std::string, std::less<>> command_topics;
   // For data that other systems also write. It is called once for each instance that starts sending commands. The
   // function that it returns names each command's system of record (bus/source_owner.h), or "" if unknown. May be

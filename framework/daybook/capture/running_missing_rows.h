@@ -20,7 +20,7 @@ namespace daybook::capture {
 // Where a running gateway tells what it knows: StatusJson at an admin address.
 struct GatewayPage {
   std::string admin_address;
-  std::string path = "/status";  // of a gateway that is a process of its own
+  std::string path = "/status";  // with --gateway_only
   bool uses_tls = false;
 };
 // The path in a process that does more than that.

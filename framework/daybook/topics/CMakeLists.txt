@@ -1,18 +1,16 @@
-# The sides of a service as processes of their own: commands from topics, events to topics, read models from topics.
+# The roles that use Kafka: clusters, commands from topics, events to topics, read models from topics.
 daybook_module(topics
-  HEADERS bus_figures.h cluster.h cluster_import.h cluster_page.h cluster_report.h cluster_watch.h command_metrics.h
-          command_program.h command_side.h copy_folders.h kafka_settings.h listen.h query_program.h store_folders.h
-          kafka.h
+  HEADERS bus_figures.h cluster.h cluster_import.h cluster_page.h cluster_report.h cluster_watch.h copy_folders.h
+          kafka.h kafka_settings.h listen.h store_folders.h
   SOURCES bus_figures.cc cluster.cc cluster_import.cc cluster_page.cc cluster_report.cc cluster_watch.cc
-          command_metrics.cc copy_folders.cc kafka.cc kafka_settings.cc listen.cc store_folders.cc
+          copy_folders.cc kafka.cc kafka_settings.cc listen.cc store_folders.cc
           internal/oidc_tokens.cc internal/schemas_topic.cc internal/topic_copies.cc
           internal/cluster/backup_catch_up.cc internal/cluster/borrowed_replicas.cc
           internal/cluster/checkpoint_advance.cc internal/cluster/cluster_probes.cc internal/cluster/expired_replica.cc
           internal/cluster/idle_processes.cc internal/cluster/journal_cut.cc internal/cluster/journal_start.cc
           internal/cluster/leave_cluster.cc internal/cluster/lent_replicas.cc internal/cluster/stopped_log_source.cc
           internal/cluster/damaged_replicas.cc internal/cluster/import_source.cc internal/cluster/relocate.cc
-          internal/compat/command_engine.cc internal/compat/command_program.cc internal/compat/command_side.cc
-          internal/compat/query_program.cc
+          internal/publish/latencies.cc internal/publish/recovery.cc internal/publish/service_topics.cc
           internal/publish/command_role.cc internal/publish/consuming.cc internal/publish/forget_positions.cc
           internal/publish/publishing.cc internal/publish/stage_status.cc internal/publish/topic_settings.cc
           internal/publish/stage_work.cc internal/publish/topic_stages.cc
@@ -24,11 +22,10 @@ daybook_module(topics
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
   PRIVATE daybook::console daybook::cluster daybook::cluster_data daybook::erasure daybook::forwarding daybook::rocks
           daybook::topic_source absl::synchronization Boost::json)
-# A program has the settings of the objects that it links. Each of these is an object of its own, so that a program can
-# have other settings under the same names.
-set_source_files_properties(cluster.cc internal/compat/command_program.cc internal/query/writes_settings.cc
-                            kafka_settings.cc internal/compat/query_program.cc internal/query/query_settings.cc
-                            listen.cc kafka.cc internal/publish/forget_positions.cc internal/publish/topic_settings.cc
+# A program has the settings of the objects that it links, so each of these is an object of its own.
+set_source_files_properties(cluster.cc kafka.cc kafka_settings.cc listen.cc internal/publish/forget_positions.cc
+                            internal/publish/topic_settings.cc internal/query/query_settings.cc
+                            internal/query/writes_settings.cc
                             PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # A program that only reads the Kafka settings does not link the rest of the module.
 set_source_files_properties(internal/oidc_tokens.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -44,10 +41,11 @@ target_include_directories(daybook_topics SYSTEM PRIVATE
 add_dependencies(daybook_topics daybook_forwarding_proto)
 
 if(DAYBOOK_BUILD_TESTS)
-  daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/cluster_recovery_test.cc tests/command_side_test.cc
+  daybook_test(topics_test SOURCES tests/cluster_page_test.cc tests/cluster_recovery_test.cc
                                    tests/cluster_probes_test.cc tests/damaged_directory_test.cc tests/recovery_test.cc
                                    tests/cluster_backup_test.cc tests/split_test.cc tests/partial_processes_test.cc
                                    tests/journal_retention_test.cc tests/second_release_test.cc
+                                   tests/service_topics_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
          daybook::topic_source daybook_test_proto daybook_tool_parts
     SLOW *SplitTest.*:ClusterBackup*:ClusterRecovery*:*DamagedDirectory*:Journal*:MovedFiles*:PartialProcesses*)

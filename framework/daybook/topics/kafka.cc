@@ -5,9 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
-#include "daybook/app/ticks.h"
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -36,6 +34,8 @@ void DeclareKafkaRoles(app::internal::ProcessRoles& roles) {
   roles.DeclareIfSet(kConsumer, "consume_commands");
   roles.DeclareIfSet(kTopicTask, "recover_from_topics");
   roles.DeclareIfSet(kTopicTask, "replay_dead_letters");
+  roles.DeclareIfSet(kLogOption, "recover_from_topics");
+  roles.DeclareIfSet(kLogOption, "writes_address");
   roles.DeclareIfSet(kCommandSideOption, "forget_positions");
   roles.DeclareIfSet(kWaitsForUpstream, "upstream_admin");
   if (FlagValue(FLAGS_events_from) != "topics") roles.Declare(kQueryOption, SettingName("events_from"));
@@ -43,27 +43,12 @@ void DeclareKafkaRoles(app::internal::ProcessRoles& roles) {
   roles.DeclareIfSet(kQueryOption, "cursor_secret_file");
 }
 
-CommandService CommandServiceOf(const App& app, const KafkaTopics& topics) {
-  CommandService service = {app.info().name, AggregatesOf(app), topics.command_topics, topics.routes, topics.decode};
-  const auto& models = app.parts().models;
-  for (const app::internal::AggregatePart& aggregate : app.aggregates()) {
-    const auto is_its_todo_list = [&](const auto& model) { return model.process == aggregate.category; };
-    if (std::any_of(models.begin(), models.end(), is_its_todo_list)) continue;
-    const std::string prefix = absl::StrCat(service.name, ".", aggregate.category);
-    if (topics.command_topics.empty() && !app::internal::StoresTicks(aggregate)) {
-      service.command_topics.push_back(prefix + ".commands.v1");
-    }
-    if (topics.routes.empty()) service.routes.push_back({aggregate.category, prefix + ".events.v1", "", nullptr});
-  }
-  return service;
-}
-
 class KafkaExtension final : public app::Extension {
  public:
   explicit KafkaExtension(KafkaTopics topics) : topics_(std::move(topics)) {}
 
   void AdjustSettings(const App& app, app::Settings& settings) override {
-    service_ = CommandServiceOf(app, topics_);
+    service_ = internal::ServiceTopicsOf(app, topics_);
     captured_ = app.info().captures;
     settings.queries_only = FlagValue(FLAGS_queries_only);
     DeclareKafkaRoles(settings.roles);
@@ -71,12 +56,14 @@ class KafkaExtension final : public app::Extension {
 
   absl::Status ReadSettings(const app::Settings& settings) override {
     DAYBOOK_ASSIGN_OR_RETURN(settings_, internal::ReadTopicSettings(service_));
+    is_gateway_ = settings.roles.Has(app::internal::ProcessRole::kGateway);
     query_.reset();
     return settings.queries_only ? ReadQuerySide(settings) : ReadCommandSide(settings);
   }
 
-  std::optional<absl::Status> RunInstead(const App& /*app*/, const app::Settings& /*settings*/) override {
-    return internal::RunTopicTask(settings_, std::cout);
+  std::optional<absl::Status> RunInstead(const App& app, const app::Settings& settings) override {
+    if (is_gateway_) return std::nullopt;  // it resends its own dead letters
+    return internal::RunTopicTask(settings_, app, settings, std::cout);
   }
 
   bool RunsInQueryService() const override { return query_.has_value(); }
@@ -89,7 +76,7 @@ class KafkaExtension final : public app::Extension {
     if (query_)
       Log(LogLevel::kInfo,
           "this is a query service: it runs no process managers, and extensions only serve their routes");
-    if (query_ && !query_->writes.address.empty()) internal::LogWrites(query_->writes, "");
+    if (query_ && !query_->writes.address.empty()) internal::LogWrites(query_->writes);
     role_ = &host.Keep(query_ ? internal::NewQueryRole(*query_, brokers)
                               : internal::NewCommandRole(settings_.role, brokers));
     return role_->Configure(options, host);
@@ -120,8 +107,6 @@ class KafkaExtension final : public app::Extension {
     internal::CommandRoleOptions& role = settings_.role;
     role.captured = captured_;
     role.drain_timeout = settings.edges.drain_timeout;
-    role.stages.side.data_dir = settings.data_dir;
-    role.stages.side.outcome_retention = settings.outcome_retention;
     role.stages.publishes = FlagValue(FLAGS_publish_events);
     role.stages.consumes = FlagValue(FLAGS_consume_commands);
     role.stages.journal = settings.roles.ValueOf(app::internal::ProcessRole::kCluster);
@@ -141,13 +126,14 @@ class KafkaExtension final : public app::Extension {
           "journal. With several partitions, keep the topics and see docs/operate/backup.md");
     }
     if (!stages.publishes && !settings_.recover_from_topics) return absl::OkStatus();
-    return internal::CheckEveryAggregateHasRoute(service_.routes, service_.aggregates.parts);
+    return internal::CheckEveryAggregateHasRoute(service_.routes, service_.aggregates);
   }
 
   const KafkaTopics topics_;
-  CommandService service_;
+  internal::ServiceTopics service_;
   std::string captured_;
   internal::TopicSettings settings_;
+  bool is_gateway_ = false;
   std::optional<internal::QueryRoleOptions> query_;
   app::Extension* role_ = nullptr;  // owned by the host of the current start
 };

@@ -34,8 +34,8 @@ struct KafkaTopics {
 //   --queries_only      runs as a query service, with read models but no log
 //
 // A standalone service that publishes refuses commands until it has compared its log with the topics, and for as long
-// as they have events that the log lacks. Add this extension before any that executes commands in its Start. Use it
-// with App::Main: RunCommands and RunQueries have these modes built in. docs/operate/scaling.md shows the deployments.
+// as they have events that the log lacks. Add this extension before any that executes commands in its Start.
+// docs/operate/choose.md shows the deployments.
 //
 // Thread safety: as app::Extension.
 std::unique_ptr<app::Extension> Kafka(KafkaTopics topics = {});

@@ -19,14 +19,12 @@ if(TARGET beneficiary AND TARGET beneficiary-switch AND TARGET payee AND TARGET 
   # With the folder of the examples instead, the test would need all of them.
   add_test(NAME docs.generated_pages
            COMMAND ${daybook_python} tests.repo.docs.generate $<TARGET_FILE:payee>
-                   $<TARGET_FILE:transfers> $<TARGET_FILE:beneficiary> $<TARGET_FILE:beneficiary-command>
-                   $<TARGET_FILE:beneficiary-query> $<TARGET_FILE:beneficiary-gateway>
-                   $<TARGET_FILE:beneficiary-switch>)
+                   $<TARGET_FILE:transfers> $<TARGET_FILE:beneficiary> $<TARGET_FILE:beneficiary-switch>)
   set_tests_properties(docs.generated_pages PROPERTIES TIMEOUT 300 LABELS system)
 endif()
-if(TARGET beneficiary::commands)
+if(TARGET beneficiary::topics)
   daybook_test(docs_standards_test SOURCES standards_test.cc
-    DEPS beneficiary::capture beneficiary::commands daybook::bus daybook::http)
+    DEPS beneficiary::capture beneficiary::topics daybook::bus daybook::http)
   target_compile_definitions(docs_standards_test PRIVATE DAYBOOK_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 endif()
 if(TARGET payee_service)

@@ -12,7 +12,7 @@ import tempfile
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from stack.daybook import Service
+from stack.daybook import ROLES, Service
 from tests.repo.docs.pages import EXAMPLE, FRAMEWORK, STRING, Mismatch, escaped, section, sources
 from tests.system.upstream import Upstream
 
@@ -46,14 +46,15 @@ INDIRECT = {
     "tls_certificate_expiry_timestamp_seconds": ("gauge", "file"),
     "(decided|durable)_to_topic_seconds": ("histogram", "topic"),
 }
-# Flags and edges of the programs that serve metrics without a broker. {server} is a local stand-in for what they call.
-PROGRAMS = {
-    "payee": ({"partitions": "2"}, ("http", "grpc", "admin")),
-    "beneficiary": ({}, ("http", "grpc", "admin")),
-    "beneficiary-command": ({"kafka_brokers": "{server}"}, ("admin",)),
-    "beneficiary-gateway": ({"kafka_brokers": "{server}", "bos": "uk:bos"}, ("admin",)),
-    "beneficiary-switch": ({"bos_address": "{server}", "daybook_address": "{server}"}, ("http", "admin")),
-}
+# The program, flags and edges of each process that serves metrics without a broker. {server} is a local stand-in for
+# what they call.
+PROCESSES = [
+    ("payee", {"partitions": "2"}, ("http", "grpc", "admin")),
+    ("beneficiary", {}, ("http", "grpc", "admin")),
+    ("beneficiary", {**ROLES["command"], "kafka_brokers": "{server}"}, ("admin",)),
+    ("beneficiary", {**ROLES["gateway"], "kafka_brokers": "{server}", "bos": "uk:bos"}, ("admin",)),
+    ("beneficiary-switch", {"bos_address": "{server}", "daybook_address": "{server}"}, ("http", "admin")),
+]
 
 
 class Shape(NamedTuple):
@@ -91,8 +92,8 @@ class Program(Service):
         return '"message":"serving"' in self.said()
 
 
-def scrape(name: str, binary: pathlib.Path) -> str:
-    flags, edges = PROGRAMS[name]
+def scrape(binary: pathlib.Path, flags: dict[str, str], edges: tuple[str, ...]) -> str:
+    name = binary.name
     with tempfile.TemporaryDirectory(prefix="daybook-metrics-") as folder, Upstream() as server:
         given = {flag: value.format(server=server.address) for flag, value in flags.items()}
         program = Program(folder, name, binary, lambda: given, edges)
@@ -132,7 +133,7 @@ def render(root: pathlib.Path, served: dict[str, Shape]) -> dict[str, str]:
 
 def tables(root: pathlib.Path, binaries: dict[str, pathlib.Path]) -> dict[str, str]:
     served: dict[str, Shape] = {}
-    for program in PROGRAMS:
-        for name, shape in parse(scrape(program, binaries[program])).items():
+    for program, flags, edges in PROCESSES:
+        for name, shape in parse(scrape(binaries[program], flags, edges)).items():
             served.setdefault(name, shape).labels.update(shape.labels)
     return render(root, served)

@@ -13,16 +13,12 @@ from typing import NamedTuple
 from tests.repo.docs.pages import EXAMPLE, FRAMEWORK, STRING, Mismatch, escaped, section, sources
 
 # Each program, and the part of the framework that it shows. Each App has all parts of the one before it.
-PROGRAMS = {"payee": "App", "transfers": "Cluster", "beneficiary": "Capture", "beneficiary-command": "RunCommands",
-            "beneficiary-query": "RunQueries", "beneficiary-gateway": "RunGateway", "beneficiary-switch": ""}
-APP_PARTS = ("App", "Cluster", "Capture")
+PROGRAMS = {"payee": "App", "transfers": "Cluster", "beneficiary": "Capture", "beneficiary-switch": ""}
 # The settings that `transfers` gets from topics::Kafka() instead of the cluster.
 KAFKA_GROUPS = ("Topics", "Events", "Writes")
 KAFKA_SETTINGS = ("cursor_secret_file", "forget_positions", "recover_from_topics", "replay_dead_letters")
 # The framework's names of the settings that the example renames.
 RENAMED = {"bos": "sources", "bos_records": "records", "bos_instance": "instance"}
-# Settings whose default every program has to supply.
-NO_DEFAULT = {"events_topics"}
 
 
 class Setting(NamedTuple):
@@ -61,7 +57,7 @@ def extension_of(setting: Setting, part: str) -> str:
 
 def generic(setting: Setting, program: str) -> Setting:
     """The setting without what this program has changed."""
-    default = "" if setting.name in NO_DEFAULT else re.sub(f"^{program}(?=-data$|$)", "NAME", setting.default)
+    default = re.sub(f"^{program}(?=-data$|$)", "NAME", setting.default)
     return setting._replace(name=RENAMED.get(setting.name, setting.name), default=default)
 
 
@@ -84,12 +80,11 @@ def split(helps: dict[str, str], of_framework: set[str], of_switch: set[str],
         for setting in settings:
             common = generic(setting, program)
             is_own = common.name not in of_framework or (not part and setting.name in of_switch)
-            if (part in APP_PARTS or setting.group == "Tokens") and common.name in of_app:
+            if (part or setting.group == "Tokens") and common.name in of_app:
                 common = of_app[common.name]
             elif part and not is_own:
                 framework[common].append(extension_of(common, part))
-                if part in APP_PARTS:
-                    of_app[common.name] = common
+                of_app[common.name] = common
             if program.startswith("beneficiary") and (is_own or setting != common):
                 example[setting].append(program.removeprefix("beneficiary-"))
     framework.update({setting: ["Listen" if setting.group == "Listeners" else "Postgres"] for setting in others})

@@ -21,7 +21,8 @@
 #include "beneficiary/commands/v1/commands.pb.h"
 #include "beneficiary/domain/identity.h"
 #include "beneficiary/domain/topics.h"
-#include "beneficiary/processes/commands.h"
+#include "beneficiary/processes/aggregates.h"
+#include "beneficiary/processes/topics.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/bus/memory/memory_bus.h"
@@ -29,7 +30,7 @@
 #include "daybook/capture/output_records.h"
 #include "daybook/http/problem.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/topics/command_side.h"
+#include "daybook/topics/tests/topic_service.h"
 
 namespace beneficiary {
 namespace {
@@ -37,9 +38,15 @@ namespace {
 namespace bus = daybook::bus;
 using daybook::capture::LiveGatewayOptions;
 using daybook::testing::Eventually;
-using daybook::topics::CommandSide;
+using daybook::topics::TopicService;
 
 constexpr absl::Duration kLimit = absl::Seconds(60);
+
+daybook::App Aggregates() {
+  daybook::App app({.name = "beneficiary"});
+  AddAggregates(app);
+  return app;
+}
 
 std::string Page(const std::string& name) {
   std::ifstream file(absl::StrCat(DAYBOOK_SOURCE_DIR, "/", name));
@@ -81,7 +88,7 @@ TEST(StandardsTest, TopicsAreMadeAsThePageSays) {
     said[Quoted(row[0]).at(0)] = absl::StrCat(row[3], " ", row[4]);
   }
   std::map<std::string, std::string> made;
-  for (const bus::TopicSpec& spec : TopicsOf(BeneficiaryCommands(), 1)) {
+  for (const bus::TopicSpec& spec : TopicsOf(Aggregates(), BeneficiaryTopics())) {
     const std::string settings = absl::StrJoin(spec.config, ",", absl::PairFormatter("="));
     made[spec.topic] =
         absl::StrCat(spec.partitions, settings.empty() ? " the broker's default" : absl::StrCat(" `", settings, "`"));
@@ -92,12 +99,12 @@ TEST(StandardsTest, TopicsAreMadeAsThePageSays) {
 TEST(StandardsTest, GatewayAndCommandServiceMeanTheSameTopics) {
   std::vector<std::string> written;
   for (const auto& [category, topic] : Bos().command_topics) written.push_back(topic);
-  EXPECT_EQ(BeneficiaryCommands().command_topics, written);
+  EXPECT_EQ(BeneficiaryTopics().command_topics, written);
 }
 
 // Whichever of the two comes first makes them, and the other one must not find fault with it.
 TEST(StandardsTest, TheGatewayMakesCommandTopicsAsTheCommandServiceDemandsThem) {
-  for (const bus::TopicSpec& spec : TopicsOf(BeneficiaryCommands(), 1)) {
+  for (const bus::TopicSpec& spec : TopicsOf(Aggregates(), BeneficiaryTopics())) {
     if (spec.topic != kBeneficiaryCommands && spec.topic != kClientCommands) continue;
     EXPECT_EQ(LiveGatewayOptions().command_partitions, spec.partitions) << spec.topic;
     EXPECT_TRUE(spec.config.empty()) << spec.topic;
@@ -128,10 +135,8 @@ Headers HeadersOf(std::span<const bus::Header> headers) {
 class EnvelopesTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    auto side = CommandSide::Start({.service = BeneficiaryCommands()}, *bus_);
-    ASSERT_TRUE(side.ok()) << side.status();
-    side_ = *std::move(side);
-    ASSERT_TRUE(Eventually([&] { return side_->TopicsReadiness().ok() && side_->publisher().Readiness().ok(); }));
+    side_ = std::make_unique<TopicService>(Aggregates(), BeneficiaryTopics(), *bus_);
+    ASSERT_TRUE(Eventually([&] { return side_->stages().Readiness().ok(); }));
     auto consumer = bus_->NewConsumer({.name = "test"});
     ASSERT_TRUE(consumer.ok()) << consumer.status();
     consumer_ = *std::move(consumer);
@@ -190,7 +195,7 @@ class EnvelopesTest : public ::testing::Test {
   }
 
   std::unique_ptr<bus::Bus> bus_ = bus::NewMemoryBus();
-  std::unique_ptr<CommandSide> side_;
+  std::unique_ptr<TopicService> side_;
   std::unique_ptr<bus::Consumer> consumer_;
   std::map<std::string, std::vector<Headers>> seen_;  // by the page's column
 };

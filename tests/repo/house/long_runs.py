@@ -17,8 +17,6 @@ from tests import ROOT
 
 BINARIES = RELEASE / "examples" / "beneficiary"
 BENEFICIARY = BINARIES / "beneficiary"
-COMMAND = BINARIES / "beneficiary-command"
-QUERY = BINARIES / "beneficiary-query"
 CLUSTER = RELEASE / "tests" / "system" / "cluster"
 TRANSFERS = RELEASE / "examples" / "transfers" / "transfers"
 ACCOUNTS = RELEASE / "examples" / "accounts" / "accounts"
@@ -46,9 +44,9 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         [BENEFICIARY, "--kills", 25],
     ),
     "commands": (
-        "30 kills of beneficiary-command and 5 of its broker, under load: 2 minutes",
+        "30 kills of the command service and 5 of its broker, under load: 2 minutes",
         "tests.system.beneficiary-command.kill_test",
-        [COMMAND, "--kills", 30, "--broker-kills", 5, "--commands", 20000],
+        [BENEFICIARY, "--kills", 30, "--broker-kills", 5, "--commands", 20000],
     ),
     "cluster": (
         "100 take-overs between instances that share a journal, while brokers fail: 10 minutes",
@@ -61,7 +59,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         [BINARIES, "--faults", 20],
     ),
     "migration": (
-        "the moves from beneficiary-command and from beneficiary --bos to the recommended deployment: 2 minutes",
+        "the moves from a read-only copy and from beneficiary --bos to the recommended deployment: 2 minutes",
         "tests.system.stack.migration_test",
         [BINARIES],
     ),
@@ -91,9 +89,9 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         [ACCOUNTS, TOOL],
     ),
     "queries": (
-        "40 kills of beneficiary-query while changes come: 2 minutes",
+        "40 kills of a query service while changes come: 2 minutes",
         "tests.system.beneficiary-query.kill_test",
-        [BENEFICIARY, COMMAND, QUERY, DUMP_TABLES, "--kills", 40, "--commands", 10000],
+        [BENEFICIARY, DUMP_TABLES, "--kills", 40, "--commands", 10000],
     ),
     "subscriptions": (
         "20 kills of subscribers and of their service or cluster, and a million unread events: 4 minutes",

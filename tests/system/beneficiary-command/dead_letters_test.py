@@ -1,6 +1,6 @@
 """`daybook dead-letters` on the command service and on the gateway, with a real broker between them.
 
-    dead_letters_test.py BENEFICIARY_COMMAND BENEFICIARY_GATEWAY DAYBOOK
+    dead_letters_test.py BENEFICIARY DAYBOOK
 """
 
 import json
@@ -55,13 +55,12 @@ class DeadLettersTest(unittest.TestCase):
         if self.process is not None and self.process.process.poll() is None:
             self.process.kill()
 
-    def start(self, binary, *flags):
+    def start(self, role, *flags):
         self.end()
-        data = self.folder / os.path.basename(binary)
-        self.process = kill_test.Command(binary, data, self.broker.bootstrap, *flags)
+        self.process = kill_test.Command(self.BINARIES[0], self.folder / role, self.broker.bootstrap, *flags, role=role)
 
     def daybook(self, *arguments, code=0):
-        done = run_program(self.BINARIES[2], "dead-letters", self.process.admin, *arguments, code=code)
+        done = run_program(self.BINARIES[1], "dead-letters", self.process.admin, *arguments, code=code)
         self.assertNotIn(SECRET, done.stdout)
         return done.stdout
 
@@ -81,13 +80,13 @@ class DeadLettersTest(unittest.TestCase):
         interpreter = python.environment("records", records.REQUIREMENTS) / "bin" / "python"
         subprocess.run([interpreter, "-c", SEND, self.broker.bootstrap, topic, SECRET], check=True, timeout=120)
 
-    def check(self, binary, topic, *flags):
+    def check(self, role, topic, *flags):
         """The process runs, and its first letter is on the way."""
         first = self.wait_for_one()
         self.assertIn(f"{topic}/0@0", self.daybook())
         self.assertIn("Xxxx Xxxxx", self.daybook("show", first))
 
-        self.start(binary, *flags)  # killed
+        self.start(role, *flags)  # killed
         self.assertEqual(self.wait_for_one(), first)
         self.assertEqual(self.process.metric(f'dead_letters{{kept_in="{topic}.dlq"}}'), 1)
 
@@ -95,15 +94,15 @@ class DeadLettersTest(unittest.TestCase):
         second = self.wait_for_one(but=first)  # it fails again, and stays
         self.assertIn("was already resent", self.daybook("resend", first, code=1))
         self.assertIn("1 discarded", self.daybook("discard", second))
-        self.start(binary, *flags)
+        self.start(role, *flags)
         self.process.wait("the list", lambda: self.ids() == [])
         self.assertIn("No dead letters are pending", self.daybook())
         self.assertEqual(self.count(f"{topic}.dlq"), 2, "one for each time that it failed")
 
     def test_of_the_command_service(self):
-        self.start(self.BINARIES[0])  # makes the topic
+        self.start("command")  # makes the topic
         self.send(COMMANDS)
-        self.check(self.BINARIES[0], COMMANDS)
+        self.check("command", COMMANDS)
         self.assertEqual(self.count(COMMANDS), 2)
         replayed = subprocess.run([self.BINARIES[0], f"--kafka_brokers={self.broker.bootstrap}",
                                    f"--replay_dead_letters={COMMANDS}"], capture_output=True, text=True, timeout=120,
@@ -112,10 +111,13 @@ class DeadLettersTest(unittest.TestCase):
 
     def test_of_the_gateway(self):
         self.send(TABLE)  # a gateway looks for new topics every few minutes only
-        self.start(self.BINARIES[1], "--bos=uk:bos-uk")
-        self.check(self.BINARIES[1], TABLE, "--bos=uk:bos-uk")
+        self.start("gateway", "--bos=uk:bos-uk")
+        self.check("gateway", TABLE, "--bos=uk:bos-uk")
         self.assertEqual(self.count("bos-uk.replay"), 1)
         self.assertEqual(json.loads(self.process.get("/status")[1])["dead_letter_topics"][f"{TABLE}.dlq"], 0)
+        replayed = run_program(self.BINARIES[0], "--gateway_only", f"--kafka_brokers={self.broker.bootstrap}",
+                               "--bos=uk:bos-uk", f"--replay_dead_letters={TABLE}")
+        self.assertRegex(replayed.stdout, r"^0 dead letters resent, \d+ had already been resent")
 
 
 if __name__ == "__main__":

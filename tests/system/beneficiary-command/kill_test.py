@@ -1,4 +1,4 @@
-"""beneficiary-command on a real broker, killed with -9 under load: commands decided once, events published once.
+"""The command service on a real broker, killed with -9 under load: commands decided once, events published once.
 
 usage: kill_test.py BINARY [--kills N] [--broker-kills N] [--commands N] [--per-second N] [--seed N]
 """
@@ -16,6 +16,7 @@ import time
 
 from stack import python, records
 from stack.base import Problem, wait_until
+from stack.daybook import role_flags
 from stack.kafka import Broker, Options
 from tests import ROOT
 from tests.data_fault import data_fault
@@ -25,12 +26,13 @@ PREFIX = "beneficiary.client"
 
 
 class Command(Service):
-    """One process of beneficiary-command, or another one that reads topics."""
+    """One command service, or a gateway."""
 
     lines_max = sys.maxsize
 
-    def __init__(self, binary, data_dir, bootstrap, *flags):
-        super().__init__(binary, data_dir, f"--kafka_brokers={bootstrap}", *flags, until=self.SERVING, edges=("admin",))
+    def __init__(self, binary, data_dir, bootstrap, *flags, role="command"):
+        super().__init__(binary, data_dir, *role_flags(role), f"--kafka_brokers={bootstrap}", *flags,
+                         until=self.SERVING, edges=("admin",))
         self.admin = f"127.0.0.1:{self.ports['admin']}"
 
     def get(self, path):

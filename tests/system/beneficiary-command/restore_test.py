@@ -1,10 +1,9 @@
-"""beneficiary-command is restored from a backup that was made under load, and later loses its whole directory.
+"""The command service is restored from a backup that was made under load, and later loses its whole directory.
 
-usage: restore_test.py COMMAND QUERY DAYBOOK APP [--commands N] [--per-second N] [--seed N]
+usage: restore_test.py BENEFICIARY DAYBOOK [--commands N] [--per-second N] [--seed N]
 
 It gets commands for clients and beneficiaries from topics, and writes from a query service. After each loss it must
-execute nothing until --recover_from_topics has run, and then have every event as it was. Finally, `beneficiary`
-takes over its directory and topics.
+execute nothing until --recover_from_topics has run, and then have every event as it was.
 """
 
 import argparse
@@ -12,7 +11,6 @@ import base64
 import json
 import pathlib
 import random
-import re
 import shutil
 import subprocess
 import sys
@@ -33,14 +31,6 @@ CREATE = "/v1/clients/EBPCLI999999/beneficiaries"
 WAIT = {"Prefer": "wait=60"}
 
 
-def admin_names(get):
-    """Returns the names of a program's readiness checks, /status fields and stage metrics."""
-    status = json.loads(get("/status"))
-    return {*status, *(f"{stage}.{field}" for stage, fields in status["stages"].items() for field in fields),
-            *re.findall(r"^\[\+\]\w+", get("/readyz?verbose"), re.MULTILINE),
-            *re.findall(r"# TYPE ((?:command|publisher|bos|store|partition|dead)\w+)", get("/metrics"))}
-
-
 class RestoreTest(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="daybook-restore-")))
@@ -56,14 +46,14 @@ class RestoreTest(unittest.TestCase):
         self.query = self.start_query()
 
     def start(self):
-        self.command = kill_test.Command(ARGUMENTS.command, self.data, self.broker.bootstrap, self.writes)
+        self.command = kill_test.Command(ARGUMENTS.beneficiary, self.data, self.broker.bootstrap, self.writes)
 
     def kill(self):
         if self.command.process.poll() is None:
             self.command.kill()
 
     def start_query(self):
-        return self.enterContext(Service(ARGUMENTS.query, self.directory / "query", self.writes,
+        return self.enterContext(Service(ARGUMENTS.beneficiary, self.directory / "query", "--queries_only", self.writes,
                                          f"--kafka_brokers={self.broker.bootstrap}"))
 
     def daybook(self, *arguments):
@@ -118,7 +108,7 @@ class RestoreTest(unittest.TestCase):
         self.assertEqual(self.command.metric("store_durable_position"), log_end, data_fault("a command was executed"))
         self.assertEqual(self.command.stop(60), 0)
         for is_repeated in (False, True):
-            done = subprocess.run([ARGUMENTS.command, f"--data_dir={self.data}", "--recover_from_topics",
+            done = subprocess.run([ARGUMENTS.beneficiary, f"--data_dir={self.data}", "--recover_from_topics",
                                    f"--kafka_brokers={self.broker.bootstrap}"],
                                   capture_output=True, text=True, timeout=200, check=False)
             self.assertEqual(done.returncode, 0, done.stderr)
@@ -162,34 +152,6 @@ class RestoreTest(unittest.TestCase):
         self.assertEqual([int(event["ce_sequence"]) for event in self.published()], list(range(1, len(after) + 1)))
         self.create_once_possible("last")
         self.query.wait_ready(60)
-        self.check_app_takes_over()
-
-    def check_app_takes_over(self):
-        self.settle(0)
-        before = self.log()
-        names = admin_names(lambda path: self.command.get(path)[1])
-        self.assertEqual(self.command.stop(60), 0)
-        flags = ["--consume_commands", "--publish_events", f"--kafka_brokers={self.broker.bootstrap}", self.writes]
-        write = ("POST", CREATE, WAIT | {"Idempotency-Key": "app"}, json.dumps({"name": "App", "type": "business"}))
-        with Service(ARGUMENTS.app, self.data, *flags) as app:
-            shown = admin_names(lambda path: app.request("GET", path, edge="admin")[2].decode())
-            self.assertEqual(names - shown, set())
-            status, created, _ = app.request(*write)
-            self.assertEqual(status, 201)
-            self.assertIn(b"\ncommand_topic_commands 0\n", app.request("GET", "/metrics", edge="admin")[2])
-            self.assertEqual(app.stop(), 0)
-        positions = [int(event["ce_sequence"]) for event in self.published()]
-        self.assertGreater(len(positions), len(before))
-        self.assertEqual(positions, list(range(1, len(positions) + 1)), data_fault("the topics have gaps or repeats"))
-
-        shutil.rmtree(self.data)
-        with Service(ARGUMENTS.app, self.data, *flags, until=Service.SERVING) as app:
-            app.wait_unready("partition: TOPIC_AHEAD_OF_LOG")
-            self.assertEqual(app.request(*write)[0], 503, data_fault("a command was executed"))
-        subprocess.run([ARGUMENTS.app, f"--data_dir={self.data}", "--recover_from_topics", *flags], timeout=200,
-                       check=True)
-        with Service(ARGUMENTS.app, self.data, *flags) as app:
-            self.assertEqual(app.request("GET", created["Location"])[0], 200)
 
     def check_tokens_and_etags(self, survivor):
         """Returns the ETag of the beneficiary that `survivor` has created, after a change in the new timeline."""
@@ -209,7 +171,7 @@ class RestoreTest(unittest.TestCase):
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
-    for program in ("command", "query", "daybook", "app"):
+    for program in ("beneficiary", "daybook"):
         parser.add_argument(program)
     parser.add_argument("--commands", type=int, default=900)
     parser.add_argument("--per-second", type=int, default=300)

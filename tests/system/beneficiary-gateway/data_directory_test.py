@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""A mistyped --data_dir: every process says that it starts without data, and --must_exist refuses it.
+"""A mistyped --data_dir: every role says that it starts without data, and --must_exist refuses it.
 
-    data_directory_test.py BINARY…
+    data_directory_test.py BENEFICIARY
 """
 
 import json
@@ -14,8 +14,11 @@ import threading
 import unittest
 import urllib.request
 
-BINARIES: list[str] = []
-FLAGS = {"beneficiary-gateway": ["--bos=uk:bos-uk"]}
+from stack.daybook import ROLES, role_flags
+
+BENEFICIARY = ""
+# Without brokers, a new query service must be told the number of partitions.
+FLAGS = {"gateway": ["--bos=uk:bos-uk"], "query": ["--partitions=2", "--http_address=127.0.0.1:0", "--grpc_address="]}
 
 
 class DataDirectoryTest(unittest.TestCase):
@@ -28,27 +31,26 @@ class DataDirectoryTest(unittest.TestCase):
         self.addCleanup(self.brokers.close)
         self.brokers.bind(("127.0.0.1", 0))
 
-    def command(self, binary: str, data_dir: str, *flags: str) -> list[str]:
-        name = os.path.basename(binary)
-        edges = ["--http_address=127.0.0.1:0", "--grpc_address=127.0.0.1:0"] if name == "beneficiary-query" else []
-        return [binary, f"--data_dir={data_dir}", "--admin_address=127.0.0.1:0", "--drain_timeout=0s",
-                f"--kafka_brokers=127.0.0.1:{self.brokers.getsockname()[1]}", *edges, *FLAGS.get(name, []), *flags]
+    def command(self, role: str, data_dir: str, *flags: str) -> list[str]:
+        return [BENEFICIARY, *role_flags(role), f"--data_dir={data_dir}", "--admin_address=127.0.0.1:0",
+                "--drain_timeout=0s", f"--kafka_brokers=127.0.0.1:{self.brokers.getsockname()[1]}",
+                *FLAGS.get(role, []), *flags]
 
     def test_a_directory_without_data_is_refused_if_it_must_exist(self) -> None:
-        for binary in BINARIES:
-            with self.subTest(binary=os.path.basename(binary)):
+        for role in ROLES:
+            with self.subTest(role=role):
                 data_dir = os.path.join(self.directory, "mistyped")
-                done = subprocess.run(self.command(binary, data_dir, "--must_exist"), capture_output=True, text=True,
+                done = subprocess.run(self.command(role, data_dir, "--must_exist"), capture_output=True, text=True,
                                       timeout=60, check=False)
                 self.assertEqual(done.returncode, 1, done.stderr)
                 self.assertIn(f"there is no data in {data_dir}", done.stderr)
                 self.assertFalse(os.path.exists(data_dir))
 
     def test_a_new_directory_is_in_the_log_the_status_and_a_metric(self) -> None:
-        for binary in BINARIES:
-            with self.subTest(binary=os.path.basename(binary)):
-                data_dir = os.path.join(self.directory, os.path.basename(binary))
-                warnings, admin = self.start(self.command(binary, data_dir))
+        for role in ROLES:
+            with self.subTest(role=role):
+                data_dir = os.path.join(self.directory, role)
+                warnings, admin = self.start(self.command(role, data_dir))
                 self.assertIn("the data directory holds no data: this process starts without any", warnings)
                 with urllib.request.urlopen(f"http://{admin}/status", timeout=30) as answer:
                     self.assertEqual(json.load(answer)["data_dir"], {"path": data_dir, "new": True})
@@ -74,5 +76,5 @@ class DataDirectoryTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    BINARIES = [os.path.abspath(binary) for binary in sys.argv[1:]]
+    BENEFICIARY = os.path.abspath(sys.argv[1])
     unittest.main(argv=sys.argv[:1], verbosity=2)

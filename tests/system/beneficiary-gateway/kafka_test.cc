@@ -105,9 +105,9 @@ class LiveGatewayKafkaTest : public ::testing::Test {
   }
 
   std::unique_ptr<GatewayProcess> StartProcess(const std::string& name, std::vector<std::string> flags = {}) {
-    std::vector<std::string> command = {BENEFICIARY_GATEWAY,    "--kafka_brokers=" + broker_.plain().bootstrap,
-                                        "--bos=uk:bos-uk",      "--admin_address=",
-                                        "--session_timeout=1s", "--data_dir=" + directory_.path() + "/" + name};
+    std::vector<std::string> command = {
+        BENEFICIARY,        "--gateway_only",       "--kafka_brokers=" + broker_.plain().bootstrap, "--bos=uk:bos-uk",
+        "--admin_address=", "--session_timeout=1s", "--data_dir=" + directory_.path() + "/" + name};
     command.insert(command.end(), flags.begin(), flags.end());
     return std::make_unique<GatewayProcess>(command);
   }

@@ -1,7 +1,7 @@
 """`daybook prune-missing` on a gateway that reads two snapshots from a real broker. The second one lacks a row, and
 repairs a transaction whose END never came.
 
-    prune_missing_test.py BENEFICIARY_GATEWAY DAYBOOK
+    prune_missing_test.py BENEFICIARY DAYBOOK
 """
 
 import importlib
@@ -19,7 +19,7 @@ from stack.kafka import Broker, Options
 
 kill_test = importlib.import_module("tests.system.beneficiary-command.kill_test")
 
-GATEWAY = DAYBOOK = ""
+BENEFICIARY = DAYBOOK = ""
 TABLE = "bos-uk.public.clients_client"
 COMMANDS = "beneficiary.client.commands.v1"
 SEND = """
@@ -78,7 +78,8 @@ class PruneMissingTest(unittest.TestCase):
 
     def test_a_row_is_shown_and_forgotten_only_on_demand(self):
         self.send_snapshot(10, [7, 8, 9])
-        gateway = kill_test.Command(GATEWAY, self.folder / "data", self.broker.bootstrap, "--bos=uk:bos-uk")
+        gateway = kill_test.Command(BENEFICIARY, self.folder / "data", self.broker.bootstrap, "--bos=uk:bos-uk",
+                                    role="gateway")
         self.addCleanup(gateway.kill)
         gateway.wait("the first snapshot", lambda: gateway.metric("gateway_commands") == 3, 120)
         key, change = row_of_snapshot(9, 15, "false")
@@ -104,5 +105,5 @@ class PruneMissingTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    GATEWAY, DAYBOOK = (os.path.abspath(binary) for binary in sys.argv[1:])
+    BENEFICIARY, DAYBOOK = (os.path.abspath(binary) for binary in sys.argv[1:])
     unittest.main(argv=sys.argv[:1], verbosity=2)

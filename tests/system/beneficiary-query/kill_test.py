@@ -1,10 +1,10 @@
-"""beneficiary-query on a real broker, killed with -9 while it catches up and while changes come.
+"""A query service on a real broker, killed with -9 while it catches up and while changes come.
 
-A recorded set of BOS is ingested by the one process; its log goes to the topics through beneficiary-command; two
-beneficiary-query read them, one of them killed again and again. In the end every answer of both is, byte for byte, that
+A recorded set of BOS is ingested by the one process; its log goes to the topics through the command service; two
+query services read them, one of them killed again and again. In the end every answer of both is, byte for byte, that
 of the one process on the same log, and the tables are those of a third one that is built from nothing.
 
-usage: kill_test.py BENEFICIARY COMMAND QUERY DUMP_TABLES [--kills N] [--commands N] [--per-second N] [--seed N]
+usage: kill_test.py BENEFICIARY DUMP_TABLES [--kills N] [--commands N] [--per-second N] [--seed N]
 
 --kills 0 measures: the stages of the way without disturbance.
 """
@@ -23,6 +23,7 @@ import threading
 import time
 
 from stack import python, records
+from stack.daybook import ROLES
 from stack.daybook import Service as Daybook
 from stack.kafka import Broker
 from tests import FIXTURES, ROOT
@@ -71,7 +72,8 @@ def answers(service, position):
 
 class Query(Service):
     def __init__(self, binary, data_dir, bootstrap):
-        super().__init__(binary, data_dir, f"--kafka_brokers={bootstrap}", f"--compat_instance={INSTANCE}")
+        super().__init__(binary, data_dir, "--queries_only", f"--kafka_brokers={bootstrap}",
+                         f"--compat_instance={INSTANCE}")
 
     def status(self):
         return json.loads(self.request("GET", "/status", edge="admin")[2])
@@ -120,7 +122,7 @@ class Run:
     def query(self, name):
         if name in self.queries:
             self.queries[name].kill()
-        self.queries[name] = Query(self.arguments.query, self.directory / name, self.broker.bootstrap)
+        self.queries[name] = Query(self.arguments.beneficiary, self.directory / name, self.broker.bootstrap)
         return self.queries[name]
 
     def start_and_kill(self, name, seconds):
@@ -128,8 +130,9 @@ class Run:
         if name in self.queries:
             self.queries.pop(name).kill()
         process = subprocess.Popen(
-            [self.arguments.query, f"--data_dir={self.directory / name}", "--http_address=127.0.0.1:0",
-             "--grpc_address=", "--admin_address=127.0.0.1:0", f"--kafka_brokers={self.broker.bootstrap}"],
+            [self.arguments.beneficiary, "--queries_only", f"--data_dir={self.directory / name}",
+             "--http_address=127.0.0.1:0", "--grpc_address=", "--admin_address=127.0.0.1:0",
+             f"--kafka_brokers={self.broker.bootstrap}"],
             stderr=subprocess.DEVNULL)
         threading.Event().wait(seconds)
         process.kill()
@@ -198,8 +201,9 @@ class Run:
         self.broker.delete_topics(TOPICS)
         self.broker.ensure_topics({name: 1 for name in TOPICS})
         query = subprocess.Popen(
-            [self.arguments.query, f"--data_dir={self.directory / 'one'}", "--http_address=127.0.0.1:0",
-             "--grpc_address=", "--admin_address=127.0.0.1:0", f"--kafka_brokers={self.broker.bootstrap}"],
+            [self.arguments.beneficiary, "--queries_only", f"--data_dir={self.directory / 'one'}",
+             "--http_address=127.0.0.1:0", "--grpc_address=", "--admin_address=127.0.0.1:0",
+             f"--kafka_brokers={self.broker.bootstrap}"],
             stderr=subprocess.PIPE, text=True)
         limit = threading.Timer(60, query.kill)
         limit.start()
@@ -219,8 +223,9 @@ class Run:
         self.broker.launch()
         try:
             self.broker.wait()
-            self.command = Daybook(self.directory / "command", "command", self.arguments.command,
-                                   lambda: {"kafka_brokers": self.broker.bootstrap}, edges=["admin"]).start()
+            self.command = Daybook(self.directory / "command", "command", self.arguments.beneficiary,
+                                   lambda: {**ROLES["command"], "kafka_brokers": self.broker.bootstrap},
+                                   edges=["admin"]).start()
             for _ in range(3):  # while it reads the recorded set for the first time
                 self.start_and_kill("one", self.rng.uniform(0.1, 1.0))
             two = self.query("two")
@@ -254,8 +259,6 @@ class Run:
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("beneficiary")
-    parser.add_argument("command")
-    parser.add_argument("query")
     parser.add_argument("dump")
     parser.add_argument("--kills", type=int, default=8)
     parser.add_argument("--commands", type=int, default=1500)

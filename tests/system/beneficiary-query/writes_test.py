@@ -1,6 +1,6 @@
-"""Writes through beneficiary-query get the answers of the single process, and survive the command service's death.
+"""Writes through a query service get the answers of the single process, and survive the command service's death.
 
-    writes_test.py BENEFICIARY BENEFICIARY_COMMAND BENEFICIARY_QUERY [--seed N]
+    writes_test.py BENEFICIARY [--seed N]
 """
 
 import argparse
@@ -19,6 +19,7 @@ import threading
 import unittest
 
 from stack.base import wait_until
+from stack.daybook import ROLES
 from stack.daybook import Service as Component
 from stack.kafka_cluster import Cluster
 from stack.tls import Authority
@@ -100,8 +101,8 @@ class WritesTest(unittest.TestCase):
         self.addCleanup(self.brokers.end)
         self.brokers.start()
         self.authority = Authority(self.directory / "tls")
-        flags = self.flags(*self.authority.issue_server())
-        self.command = Component(self.directory / "command", "command", ARGUMENTS.command, lambda: flags,
+        flags = ROLES["command"] | self.flags(*self.authority.issue_server())
+        self.command = Component(self.directory / "command", "command", ARGUMENTS.beneficiary, lambda: flags,
                                  ("admin", "writes"))
         self.addCleanup(self.command.stop, clean=False)
         self.command.start()
@@ -111,9 +112,9 @@ class WritesTest(unittest.TestCase):
                 "writes_ca_file": self.authority.certificate}
 
     def start_query(self, name, authority, timeout="30s"):
-        flags = self.flags(*authority.issue_client())
+        flags = ROLES["query"] | self.flags(*authority.issue_client())
         flags |= {"writes_address": self.command.address("writes"), "writes_timeout": timeout}
-        return self.enterContext(Service(ARGUMENTS.query, self.directory / name, *ACCESS,
+        return self.enterContext(Service(ARGUMENTS.beneficiary, self.directory / name, *ACCESS,
                                          *(f"--{flag}={value}" for flag, value in flags.items())))
 
     def wait_for_metric(self, query, line):
@@ -125,7 +126,7 @@ class WritesTest(unittest.TestCase):
     def test_writes(self):
         query = self.start_query("query", self.authority)
         self.wait_for_metric(query, "command_service_away 0")
-        with Service(ARGUMENTS.single, self.directory / "single", *ACCESS) as single:
+        with Service(ARGUMENTS.beneficiary, self.directory / "single", *ACCESS) as single:
             for have, want in zip(conversation(query), conversation(single), strict=True):
                 self.assertEqual(have, want)
         with self.start_query("unknown", Authority(self.directory / "other")) as unknown:
@@ -199,8 +200,7 @@ class WritesTest(unittest.TestCase):
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
-    for program in ("single", "command", "query"):
-        parser.add_argument(program)
+    parser.add_argument("beneficiary")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
     parser.parse_args(namespace=ARGUMENTS)
     print(f"seed {ARGUMENTS.seed}", flush=True)

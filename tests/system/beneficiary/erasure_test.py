@@ -1,7 +1,7 @@
 """A beneficiary whose erasure a restore has undone is on no route and on no topic.
 
     erasure_test.py BENEFICIARY RoutesTest
-    erasure_test.py BENEFICIARY BENEFICIARY_COMMAND TopicsTest
+    erasure_test.py BENEFICIARY TopicsTest
 """
 
 import datetime
@@ -14,12 +14,13 @@ import unittest
 import uuid
 
 from stack.base import wait_until
+from stack.daybook import role_flags
 from stack.kafka import Broker
 from tests.data_fault import data_fault
 from tests.system.markers import MARKER, TRACES, grpc_response, recorded_routes, records_of
 from tests.system.service import Service
 
-BENEFICIARY = COMMAND = ""
+BENEFICIARY = ""
 CLIENT = "EBPCLI000001"
 CREATE = f"/v1/clients/{CLIENT}/beneficiaries"
 QUERIES = {
@@ -99,13 +100,13 @@ class TopicsTest(Restored):
         broker = Broker(self.folder / "kafka")
         self.addCleanup(broker.remove)
         broker.start()
-        self.start(COMMAND, f"--kafka_brokers={broker.bootstrap}", "--replication=1", "--writes_address=127.0.0.1:0",
-                   until=Service.SERVING, edges=("admin",))
+        self.start(BENEFICIARY, *role_flags("command"), f"--kafka_brokers={broker.bootstrap}", "--replication=1",
+                   "--writes_address=127.0.0.1:0", until=Service.SERVING, edges=("admin",))
         for topic in ("beneficiary.beneficiary.events.v1", "beneficiary.beneficiary.state.v1"):
             self.assertTrue(wait_until(lambda topic=topic: "Harbour Tools" in records_of(broker.bootstrap, topic), 120))
             self.assertNotRegex(records_of(broker.bootstrap, topic), TRACES, data_fault("erased data is published"))
 
 
 if __name__ == "__main__":
-    BENEFICIARY, COMMAND = sys.argv[1], sys.argv[-2]
+    BENEFICIARY = sys.argv[1]
     unittest.main(argv=[sys.argv[0], sys.argv[-1]], verbosity=2)

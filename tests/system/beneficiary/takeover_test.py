@@ -164,15 +164,15 @@ class TakeoverTest(unittest.TestCase):
         self.assertEqual(told(second, WAITING)["admin"], "-")
         self.assertEqual(get(admin, "/readyz")[0], 200)
 
-    def test_every_program_waits_and_can_be_stopped_meanwhile(self) -> None:
+    def test_every_role_waits_and_can_be_stopped_meanwhile(self) -> None:
         brokers = f"--kafka_brokers=127.0.0.1:{free_ports(1)[0]}"
         for name, lock, flags in (("beneficiary", "events/0/LOCK", []), ("beneficiary", "read-models/LOCK", []),
                                   ("beneficiary", "events/1-of-2/LOCK", ["--partitions=2"]),
-                                  ("beneficiary-command", "events/0/LOCK", [brokers]),
-                                  ("beneficiary-gateway", "gateway-uk/LOCK", [brokers, "--bos=uk:bos-uk"]),
-                                  ("beneficiary-query", "read-models/LOCK", [brokers]),
+                                  ("beneficiary", "events/0/LOCK", [brokers, "--consume_commands", "--publish_events"]),
+                                  ("beneficiary", "gateway-uk/LOCK", [brokers, "--gateway_only", "--bos=uk:bos-uk"]),
+                                  ("beneficiary", "read-models/LOCK", [brokers, "--queries_only"]),
                                   ("beneficiary-switch", "lock", [])):
-            with self.subTest(name=name, lock=lock), tempfile.TemporaryDirectory(prefix="daybook-wait-") as data_dir:
+            with self.subTest(lock=lock, flags=flags), tempfile.TemporaryDirectory(prefix="daybook-wait-") as data_dir:
                 path = pathlib.Path(data_dir, lock)
                 path.parent.mkdir(parents=True, exist_ok=True)
                 with path.open("w") as file:

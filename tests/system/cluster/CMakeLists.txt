@@ -29,9 +29,8 @@ if(TARGET daybook_cluster AND TARGET daybook_kafka AND NOT DAYBOOK_SANITIZE)
     set_tests_properties(cluster.copies_move PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
   endif()
 endif()
-# Every program on one broker with ACLs, with the rights that the manual lists.
-if(TARGET beneficiary AND TARGET beneficiary-gateway AND TARGET beneficiary-command AND TARGET beneficiary-query
-   AND NOT DAYBOOK_SANITIZE)
+# Every role on one broker with ACLs, with the rights that the manual lists.
+if(TARGET beneficiary AND NOT DAYBOOK_SANITIZE)
   add_test(NAME cluster.locked_down
            COMMAND ${daybook_python} tests.system.cluster.locked_down_test $<TARGET_FILE_DIR:beneficiary>)
   set_tests_properties(cluster.locked_down PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)

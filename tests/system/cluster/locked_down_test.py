@@ -16,6 +16,7 @@ import uuid
 from collections.abc import Callable
 
 from stack.base import wait_until
+from stack.daybook import role_flags
 from stack.kafka import SASL_USER
 from tests.system.cluster.locked_broker import LockedBroker, rights_in_manual
 from tests.system.service import Service
@@ -61,10 +62,11 @@ class LockedDownTest(unittest.TestCase):
         self.clients = 0
 
     def arguments(self, user: str, *flags: str) -> tuple[str, str, list[str], tuple[str, ...]]:
-        program = "beneficiary" if user == SASL_USER else f"beneficiary-{user}"
         edges = ("admin",) if user in ("command", "gateway") else ("rest", "grpc", "admin")
         own = ["--bos=uk:bos-uk"] if user == "gateway" else []
-        return str(PROGRAMS / program), str(self.directory / user), [*self.kafka.flags(user), *own, *flags], edges
+        role = [] if user == SASL_USER else role_flags(user)
+        all_flags = [*role, *self.kafka.flags(user), *own, *flags]
+        return str(PROGRAMS / "beneficiary"), str(self.directory / user), all_flags, edges
 
     def start(self, user: str, *flags: str) -> Service:
         program, data, all_flags, edges = self.arguments(user, *flags)

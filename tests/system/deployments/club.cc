@@ -222,7 +222,7 @@ daybook::App MakeClub() {
   app.Project<Members<1>, Member>();
   if (kIsUpgraded) app.Project<Members<2>, Member>().Replaces<Members<1>>();
   app.Process<Issuing, daybook::process::From::kBeginning, Member>();
-  if (kIsUpgraded) app.Outbox<Gifts, Member>();
+  if (kIsUpgraded) app.Outbox<Gifts, Member>().AcrossOwners();
   app.Command<Member, v1::SignUp>(Method::kPut, "/members/{id}");
   app.Command<Member, v1::PayFee>(Method::kPost, "/members/{id}:pay");
   app.Command<Member, v1::OrderCard>(Method::kPost, "/members/{id}:orderCard");

@@ -21,8 +21,7 @@ if(TARGET beneficiary AND NOT DAYBOOK_SANITIZE)
   endforeach()
   add_test(NAME stack.write_back_live
            COMMAND ${daybook_python} tests.system.stack.write_back_live_test $<TARGET_FILE:beneficiary>
-                   $<TARGET_FILE:daybook_tool> $<TARGET_FILE:beneficiary-gateway> $<TARGET_FILE:beneficiary-command>
-                   $<TARGET_FILE:beneficiary-query>)
+                   $<TARGET_FILE:daybook_tool>)
   set_tests_properties(stack.service PROPERTIES TIMEOUT 600 LABELS system)
   set_tests_properties(stack.ingest stack.write_back_live
                        PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
@@ -33,8 +32,7 @@ if(TARGET beneficiary AND TARGET beneficiary-switch AND NOT DAYBOOK_SANITIZE)
   set_tests_properties(stack.move_writes_live PROPERTIES TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK stack COST 1000)
 endif()
 # All of Daybook's processes between BOS and the API, each killed on the way.
-if(TARGET beneficiary-gateway AND TARGET beneficiary-command AND TARGET beneficiary-query AND TARGET beneficiary-switch
-   AND NOT DAYBOOK_SANITIZE)
+if(TARGET beneficiary AND TARGET beneficiary-switch AND NOT DAYBOOK_SANITIZE)
   add_test(NAME stack.live COMMAND ${daybook_python} tests.system.stack.live_test
                                    $<TARGET_FILE_DIR:beneficiary>)
   # One cell of each kind of the matrix of faults; ./dev test --long health has all.

@@ -231,15 +231,6 @@ class FailureTest(unittest.TestCase):
         self.assertIn(f"./dev stack --dir {self.path} logs NAME", shown)
         self.assertRegex(errors, r"(?s)./dev demo.* failed: bad ended:\nno space left\nIts whole output is .*/bad.log")
 
-    def test_a_stack_of_an_earlier_version_is_not_started_but_can_be_stopped(self):
-        command = self.part("beneficiary-command", "echo ready; exec sleep 1000").start()
-        (self.path / "stack.json").write_text('{"instances": ["uk"], "binaries": "programs", "cluster": 0}', "utf-8")
-        stack = Stack(self.path, attached=False)
-        with self.assertRaisesRegex(Problem, "earlier version"):
-            stack.up()
-        stack.stop()
-        self.assertFalse(command.is_running())
-
     def test_commands_name_the_directory_unless_it_is_the_usual_one(self):
         text = "./dev stack up, then ./dev demo"
         self.assertEqual(overview.as_typed(text, ROOT / "build" / "stack"), text)

@@ -1,4 +1,4 @@
-"""Follows "Change the deployment" in examples/beneficiary/docs/operate.md: from `beneficiary-command` or from
+"""Follows "Change the deployment" in examples/beneficiary/docs/operate.md: from a read-only copy or from
 `beneficiary --bos` to the recommended deployment, and then into a cluster. BOS changes during each move."""
 
 import argparse

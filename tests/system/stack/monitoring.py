@@ -37,7 +37,7 @@ class Prometheus(Component):
         rules = (FOLDER / "alerts.yml").read_text("utf-8")
         (self.directory / "alerts.yml").write_text(shortened(rules, self.factor), "utf-8")
         jobs = (FOLDER / "prometheus.yml").read_text("utf-8")
-        jobs = jobs.replace("job_name: beneficiary\n", "job_name: beneficiary-command\n")  # the tests run that program
+        jobs = jobs.replace("job_name: beneficiary\n", "job_name: beneficiary-command\n")  # the tests' name for it
         for service in self.services:
             jobs, found = re.subn(rf"(job_name: {service.name}\n.*targets: )\[[^]]*\]",
                                   rf'\1["{service.address("admin")}"]', jobs)

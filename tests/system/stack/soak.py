@@ -30,7 +30,7 @@ from tests.system.stack.load import Load
 from tests.system.stack.watch import Prober, Watch
 
 BINARIES = RELEASE / "examples" / "beneficiary"
-PROGRAMS = ("beneficiary-gateway", "beneficiary-command", "beneficiary-query", "beneficiary-switch")
+PROGRAMS = ("beneficiary", "beneficiary-switch")
 MEMORY_MAX = 1024  # MiB of each of Daybook's processes
 
 

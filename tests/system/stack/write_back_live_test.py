@@ -48,7 +48,7 @@ class WriteBackLiveTest(unittest.TestCase):
             ("http", "grpc", "admin"))
         cls.restores = Restores(PROGRAMS["daybook"], cls.service)
         # A second log follows BOS, and never writes to it.
-        deployments = Deployments(cls.stack, PROGRAMS["beneficiary-gateway"].parent, attached=True)
+        deployments = Deployments(cls.stack, PROGRAMS["beneficiary"].parent, attached=True)
         cls.gateway, command, cls.query = (cast(Service, one) for one, _ in deployments.command_service()[:3])
         for one in (cls.service, cls.gateway, command, cls.query):
             cls.addClassCleanup(one.remove)

@@ -65,7 +65,7 @@ TEST(DaybookWatchTest, ItNamesTheFirstStageThatDoesNotFollow) {
   gateway.Stop();
   standby.Stop();
   ASSERT_TRUE(Eventually([&] { return now().why == "the gateway does not respond"; }));
-  EXPECT_THAT(now().next_step, HasSubstr("Start beneficiary-gateway"));
+  EXPECT_THAT(now().next_step, HasSubstr("Start the gateway"));
   EXPECT_GT(now().lasted, absl::ZeroDuration());
 }
 

@@ -20,9 +20,16 @@ std::vector<RoleRule> RoleRules() {
   using enum ProcessRole;
   const char* const one_task = "$role cannot be combined with $with. Run one task at a time";
   const char* const needs_gateway =
-      "$role cannot be combined with $with. Remove $role, and let $service-gateway capture the database. The service "
-      "executes the gateway's commands with --consume_commands";
+      "$role cannot be combined with $with. Remove $role, and capture the database in another process, with "
+      "`$service --gateway_only`. The service executes the gateway's commands with --consume_commands";
   return {
+      {.roles = {kQueryService, kPublisher, kConsumer, kLogOption, kVerify, kShowState, kCluster, kLeavesCluster,
+                 kListener, kTopicListener, kWaitsForUpstream, kDryRun, kPlanUpgrade, kRelocate, kPrintAccess},
+       .with = {kGateway},
+       .message = "$role cannot be combined with $with, because a gateway has no log and no API. Set it in another "
+                  "process"},
+      // Without this rule, a gateway that lacks its flag would capture into a new log.
+      {.roles = {kGatewayOption}, .unless = {kGateway}, .message = "$role needs --gateway_only"},
       {.roles = {kPublisher, kConsumer, kTopicTask, kCommandSideOption, kVerify, kShowState, kCluster, kLeavesCluster,
                  kListener, kTopicListener, kCapture, kMissingRows, kDryRun, kPlanUpgrade, kRelocate},
        .with = {kQueryService},

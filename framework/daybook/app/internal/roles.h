@@ -13,6 +13,7 @@ namespace daybook::app::internal {
 // What a setting makes a process do, as far as this concerns other settings.
 enum class ProcessRole {
   kQueryService,
+  kGateway,
   kCluster,
   kPublisher,
   kConsumer,
@@ -22,6 +23,8 @@ enum class ProcessRole {
   kKafkaClient,
   // Options that only some of the roles above accept.
   kQueryOption,
+  kGatewayOption,
+  kLogOption,  // a gateway refuses it
   kCommandSideOption,
   kWaitsForUpstream,
   kLeavesCluster,

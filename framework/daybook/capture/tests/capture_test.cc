@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <fstream>
 #include <memory>
 #include <sstream>
@@ -102,6 +103,28 @@ TEST_F(CaptureTest, BrokersAreAcceptedIfAnyRoleUsesThem) {
   settings_.roles.Declare(app::internal::ProcessRole::kTopicListener, "listen_topics");
   ASSERT_EQ(Parse(only_brokers), absl::OkStatus());
   EXPECT_EQ(app_.Start(settings_).status(), absl::OkStatus());
+}
+
+TEST_F(CaptureTest, AGatewayRefusesWhatNeedsALogAndNamesWhatItLacks) {
+  const auto error = [this](std::vector<std::string> arguments) {
+    const absl::FlagSaver saved;
+    arguments.insert(arguments.begin(), {"--depot_records=", "--instance=", "--sources=", "--kafka_brokers="});
+    return std::string(Parse(std::move(arguments)).message());
+  };
+  const std::string brokers = "--kafka_brokers=127.0.0.1:1";  // never contacted
+  EXPECT_EQ(error({"--gateway_only", brokers, "--sources=north:depot"}), "");
+  EXPECT_THAT(error({"--gateway_only", brokers}), HasSubstr("--gateway_only needs --sources"));
+  EXPECT_THAT(error({"--gateway_only", "--sources=north:depot"}), HasSubstr("--gateway_only needs --kafka_brokers"));
+  EXPECT_THAT(error({"--gateway_only", "--instance=north"}), HasSubstr("a gateway has no log"));
+  EXPECT_EQ(error({"--group=standbys", brokers, "--sources=north:depot"}), "--group needs --gateway_only");
+}
+
+TEST_F(CaptureTest, TheDirectoryOfAGatewayNeedsItsFlag) {
+  const absl::FlagSaver saved;
+  std::filesystem::create_directories(settings_.data_dir + "/gateway-north");
+  ASSERT_EQ(Parse({"--depot_records=", "--instance=north", "--sources="}), absl::OkStatus());
+  EXPECT_THAT(app_.Start(settings_).status().ToString(), HasSubstr("Add --gateway_only"));
+  EXPECT_FALSE(std::filesystem::exists(settings_.data_dir + "/events"));
 }
 
 TEST_F(CaptureTest, SettingsThatDoNotFitAreNamedAsTheProgramHasThem) {

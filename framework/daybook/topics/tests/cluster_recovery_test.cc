@@ -25,7 +25,6 @@
 #include "daybook/store/internal/history_file.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/topics/cluster_import.h"
-#include "daybook/topics/command_side.h"
 #include "daybook/topics/internal/cluster/expired_replica.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/tests/cluster_on_disk.h"
@@ -56,18 +55,6 @@ TEST_F(ClusterRecoveryTest, AReplicaDoesNotRunAloneAndCanStillRejoin) {
   EXPECT_TRUE(absl::IsNotFound(Leave("mistyped")));
   EXPECT_FALSE(fs::exists(Path("partial/events/1-of-4")));
   Join("a").DepositToAll();
-}
-
-TEST_F(ClusterRecoveryTest, ACommandServiceRefusesAReplica) {
-  CreateTopic(1);
-  Join("single", {.partitions = 1}).OpenAccounts();
-  Join("several", {.journal = "other"}).OpenAccounts();
-  for (const char* const name : {"single", "several"}) {
-    CommandSideOptions options;
-    options.data_dir = Path(name);
-    EXPECT_EQ(ReasonOf(CommandSide::Start(options, *bus_).status()), "CLUSTER_DIRECTORY") << name;
-  }
-  EXPECT_FALSE(fs::exists(Path("several/events/0")));
 }
 
 TEST_F(ClusterRecoveryTest, ADirectoryThatLeavesStartsOneTimelineAndNeverRejoins) {

@@ -12,11 +12,12 @@
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/forwarding_bus.h"
-#include "daybook/topics/internal/compat/command_engine.h"
+#include "daybook/topics/internal/publish/recovery.h"
 #include "daybook/topics/internal/query/query_source_file.h"
 #include "daybook/topics/kafka.h"
 #include "daybook/topics/listen.h"
 #include "daybook/topics/tests/cluster_instance.h"
+#include "daybook/topics/tests/topic_service.h"
 
 namespace daybook::listening {
 namespace {
@@ -56,11 +57,9 @@ class CommandRoleTest : public ::testing::TestWithParam<std::size_t> {
     options_.stages.publishes = true;
     options_.stages.consumes = true;
     options_.gate_timeout = absl::Minutes(1);
-    options_.stages.side.data_dir = service_.settings.data_dir;
-    options_.stages.side.service = {"tabs",
-                                    topics::AggregatesOf(TabsAndAccounts()),
-                                    {"commands"},
-                                    {{"tab", "tab.events", "", nullptr}, {"account", "account.events", "", nullptr}}};
+    options_.stages.service = topics::internal::ServiceTopicsOf(
+        TabsAndAccounts(),
+        {{"commands"}, {{"tab", "tab.events", "", nullptr}, {"account", "account.events", "", nullptr}}});
   }
 
   void Start() { service_.Start(topics::internal::NewCommandRole(options_, bus_.get())); }
@@ -244,7 +243,7 @@ TEST_P(CommandRoleTest, AClusterLeadsNothingUntilItHasComparedTheTopics) {
 }
 
 TEST_P(CommandRoleTest, WithoutTopicsOnlyTheLogOfTheLastRunAcceptsCommands) {
-  options_.stages.side.topics = topics::CommandSideOptions::Topics::kExpect;
+  options_.stages.creates_topics = false;
   options_.gate_timeout = absl::ZeroDuration();
   options_.drain_timeout = absl::ZeroDuration();
   Start();
@@ -260,7 +259,8 @@ TEST_P(CommandRoleTest, WithoutTopicsOnlyTheLogOfTheLastRunAcceptsCommands) {
 
 TEST_P(CommandRoleTest, RecoversOnlyALogWithOnePartition) {
   PublishAndRollBack();
-  const auto recovered = topics::RecoverFromTopics(options_.stages.side, *bus_);
+  const auto recovered =
+      topics::internal::RecoverFromTopics(TabsAndAccounts(), options_.stages.service, service_.settings, *bus_);
   ASSERT_EQ(recovered.ok(), GetParam() == 1) << recovered.status();
   if (!recovered.ok()) return;
   Start();
@@ -328,23 +328,14 @@ TEST(KafkaSettingsTest, ExplicitRoutesMustIncludeTheTicks) {
   EXPECT_EQ(error(), "");
 }
 
-TEST(CommandEngineTest, HasTheAccessRulesOfItsApp) {
-  App declared({.name = "tabs", .edition = 2027});
-  topics::CommandSideOptions side;
-  side.service.aggregates = topics::AggregatesOf(declared.Add<Tab>().Protect<Tab>(rules::Role("staff")));
-  const auto engine = topics::internal::OpenCommandEngine(side).value();
-  const auto& check = engine->partition().options().check_rights;
-  EXPECT_EQ(ReasonOf(check({.writes_all = true}, {Tab::kCategory, Tab::State(), nullptr})), "CALLER_NOT_ALLOWED");
-  side.service.aggregates = topics::AggregatesOf<Tab>();
-  EXPECT_THAT(topics::internal::OpenCommandEngine(side, {.parts = &declared.parts()}).status().ToString(),
-              HasSubstr("AggregatesOf(app)"));
-}
-
-TEST(CommandEngineTest, RefusesSchedulesThatItWouldNotRun) {
-  topics::CommandSideOptions side;
-  side.service.aggregates = topics::AggregatesOf(TabsAndAccounts().Every("hour", absl::Hours(1)));
-  EXPECT_THAT(topics::internal::OpenCommandEngine(side).status().ToString(), HasSubstr("do not run the schedules"));
-  EXPECT_EQ(topics::internal::OpenEngineForRecovery(side).status(), absl::OkStatus());
+TEST(RecoverFromTopicsTest, AcceptsAnAppWithSchedules) {
+  const testing::TemporaryDirectory directory;
+  App app = TabsAndAccounts();
+  app.Every("hour", absl::Hours(1));
+  const auto brokers = bus::NewMemoryBus();
+  ASSERT_EQ(bus::EnsureTopics(brokers->admin(), topics::TopicsOf(app, {}), absl::Minutes(1)), absl::OkStatus());
+  EXPECT_EQ(topics::internal::RecoverFromTopics(app, {}, app::Settings::ForTests(directory.path()), *brokers).status(),
+            absl::OkStatus());
 }
 
 TEST(KafkaSettingsTest, TheDirectoryOfAQueryServiceNeedsItsFlag) {

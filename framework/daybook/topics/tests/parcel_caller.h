@@ -167,7 +167,7 @@ inline void PlayRest(Transcript& t) {
       {"x-caller-identity", "c"}, {"x-write", "ACME"}, {"idempotency-key", "h"}, {"prefer", "wait=60"}};
   const std::string operation(t.Rest(202, "POST", list, write_only, kRiga).Header("Operation-Location"));
   t.Rest(200, "GET", operation, As("ACME"));
-  t.Rest(403, "GET", operation, As("OTHER"));
+  t.Rest(403, "GET", operation, {{"x-caller-identity", "other"}, {"x-read", "OTHER"}, {"x-write", "OTHER"}});
   t.Rest(404, "GET", kUnknownOperation, As("*"));
 
   const auto post = [](const std::string& client) {

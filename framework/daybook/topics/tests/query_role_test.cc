@@ -467,7 +467,7 @@ TEST_F(QueryRoleTest, ASagaIsHeldToItsOwnerOnEveryInstanceOfACluster) {
                                       {.name = "b", .partitions = 4, .journal = bus_.get()}};
   for (SideOptions& one : options) {
     App declared = MakeParcelApp();
-    declared.Process<Saga, process::From::kBeginning, ParcelAggregate>().HeldToOwner();
+    declared.OwnedBy("client_id").Process<Saga, process::From::kBeginning, ParcelAggregate>();
     nodes.push_back(StartSide(one, std::move(declared)));
     ASSERT_TRUE(nodes.back()->BecomesReady());
   }

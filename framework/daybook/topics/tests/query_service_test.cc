@@ -14,8 +14,6 @@
 #include "daybook/app/identifiers.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/base/reason.h"
-#include "daybook/forwarding/command_server.h"
-#include "daybook/grpc/named_methods.h"
 #include "daybook/grpc/status.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/subscriptions/serve.h"
@@ -23,9 +21,10 @@
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/testing/tests/reserved_address.h"
-#include "daybook/topics/command_side.h"
 #include "daybook/topics/internal/query/query_role.h"
+#include "daybook/topics/internal/query/writes_server.h"
 #include "daybook/topics/tests/parcel_caller.h"
+#include "daybook/topics/tests/topic_service.h"
 #include "daybook/v1/operations.pb.h"
 
 namespace daybook::topics {
@@ -42,27 +41,16 @@ struct QueryOptions : internal::QueryRoleOptions {
 class QueryServiceTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    const CommandService service = {.name = "parcels-command",
-                                    .aggregates = AggregatesOf(MakeParcelApp()),
-                                    .command_topics = {"parcels.commands"},
-                                    .routes = {{.category = "parcel", .events_topic = "parcels.events"}}};
-    auto started = CommandSide::Start({.service = service, .data_dir = directory_.path() + "/command"}, *bus_);
-    ASSERT_TRUE(started.ok()) << started.status();
-    side_ = *std::move(started);
-    ASSERT_TRUE(testing::Eventually([&] { return side_->CommandsReadiness().ok() && side_->TopicsReadiness().ok(); }));
+    const KafkaTopics topics = {.command_topics = {"parcels.commands"},
+                                .routes = {{.category = "parcel", .events_topic = "parcels.events"}}};
+    side_ = std::make_unique<TopicService>(MakeParcelApp(), topics, *bus_, directory_.path() + "/command");
+    ASSERT_TRUE(testing::Eventually([&] { return side_->stages().Readiness().ok(); }));
   }
 
-  // Returns the address at which the command side now accepts writes, with the protocol of earlier releases.
+  // Returns the address at which the command side now accepts writes.
   std::string ServeWrites(const std::string& address = testing::ReserveAddress()) {
-    forwarding::CommandServerOptions options;
-    options.address = address;
-    options.copies = [this] { return std::vector{forwarding::CopyState{.health = side_->CommandsReadiness()}}; };
-    options.timelines = [this] { return side_->timelines(); };
-    options.copy_of = [this](PartitionId) {
-      return std::shared_ptr<store::EventStore>(std::shared_ptr<void>(), &side_->store());
-    };
-    server_ = forwarding::CommandServer::Start(options, side_->router(), side_->partition()).value();
-    return absl::StrCat("127.0.0.1:", server_->port());
+    server_ = std::make_unique<app::Host>(observe::BuildInfo{"parcels", "", ""});
+    return internal::ServeWrites({.writes = {address, {}}}, side_->engine(), *server_).value();
   }
 
   QueryOptions Options(const std::string& writes_address = "", const std::string& name = "query") {
@@ -84,14 +72,15 @@ class QueryServiceTest : public ::testing::Test {
 
   // Executes a command on the command side, and returns its consistency token.
   std::string Store(const std::string& id, const std::string& client = "ACME") {
-    const auto outcome = runtime::Executor<ParcelAggregate>(side_->partition()).ExecuteAndWait(id, SendOf(client), {});
+    const auto outcome =
+        runtime::Executor<ParcelAggregate>(side_->engine().partition()).ExecuteAndWait(id, SendOf(client), {});
     return app::History().TokenOf("parcels", outcome.value().place()).Encode();
   }
 
   testing::TemporaryDirectory directory_;
   std::unique_ptr<bus::Bus> bus_ = testing::NewForgettingMemoryBus();
-  std::unique_ptr<CommandSide> side_;
-  std::unique_ptr<forwarding::CommandServer> server_;
+  std::unique_ptr<TopicService> side_;
+  std::unique_ptr<app::Host> server_;
 };
 
 TEST_F(QueryServiceTest, ItRespondsLikeTheServiceInOneProcess) {
@@ -126,7 +115,7 @@ TEST_F(QueryServiceTest, WhileTheCommandServiceIsAwayItServesOnlyReads) {
   EXPECT_THAT(query->Admin("/metrics").body, HasSubstr("\ncommand_service_away 1\n"));
   ServeWrites(address);
   EXPECT_TRUE(testing::Eventually([&] { return post("b").status == 201; }));
-  EXPECT_EQ(side_->store().DurableWatermark(), Position(2));
+  EXPECT_EQ(side_->engine().store().DurableWatermark(), Position(2));
 }
 
 TEST_F(QueryServiceTest, WithoutAWritesAddressItRefusesWritesAndOperations) {
@@ -196,51 +185,11 @@ TEST_F(QueryServiceTest, ItHoldsNoLogAndServesNoSubscriptions) {
                                Not(HasSubstr("partition"))));
 }
 
-// Serves routes that the parcel app also declares.
-class OwnParcelRoutes final : public app::Extension {
-  absl::Status Serve(const app::ApiContext& /*context*/, http::Router& router,
-                     std::vector<rpc::ServiceEntry>& services) override {
-    for (const char* const path : {"/parcels/{parcel}", "/openapi.json", "/clients/{client}/{anything}"}) {
-      router.Add(http::Method::kGet, path, http::Answering([](const http::Request&) {
-                   return http::Response(http::StatusCode::kOk, http::kPlainText, "own");
-                 }));
-    }
-    services.push_back(grpc_.entry());
-    return absl::OkStatus();
-  }
-
-  rpc::NamedMethods grpc_{"daybook_test.v1.Parcels",
-                          {{"SendParcel", [](const std::string& /*request*/, rpc::BytesCall call) {
-                              call.Refuse(absl::AlreadyExistsError("own"), "parcels");
-                            }}}};
-};
-
-TEST_F(QueryServiceTest, AnExtensionKeepsItsOwnRoutes) {
-  App declared = MakeParcelApp();
-  declared.With(std::make_unique<OwnParcelRoutes>());
-  const auto query = Start(Options(ServeWrites()), std::move(declared));
-  ASSERT_TRUE(query->BecomesReady());
-  EXPECT_EQ(query->Get("/parcels/1").body, "own");
-  EXPECT_EQ(query->Get("/openapi.json").body, "own");
-  EXPECT_EQ(query->CallSendParcel(Writing("*", "a")).message(), "own");
-  EXPECT_THAT(query->Get("/clients/ACME/parcels").body, HasSubstr("items")) << "a more specific route is another one";
-  EXPECT_EQ(query->Send("DELETE", "/parcels/1", Writing("*", "b")).status, 204) << "and so is another method";
-}
-
 TEST_F(QueryServiceTest, ARouteThatIsDeclaredTwicePreventsTheStart) {
   App declared = MakeParcelApp();
   declared.View<app::Parcels<false>, pb::Parcel>("/parcels/{id}");
   declared.With(Role(Options()));
   EXPECT_THAT(declared.Start(RestrictingSettings(Options().data_dir)).status().ToString(), HasSubstr("is taken"));
-}
-
-TEST_F(QueryServiceTest, AnOlderCommandServiceIsReportedAsUnableToServeEvents) {
-  QueryOptions options = Options(ServeWrites());
-  options.events_from = internal::EventsFrom::kCommandSide;
-  options.assumed_partitions = 1;
-  const auto query = Start(options);
-  EXPECT_TRUE(query->Reports("upgrade it or use --events_from=topics"));
-  EXPECT_EQ(query->Get("/parcels/1").status, 503);
 }
 
 // Has kCopies rows for each parcel of the client BIG, and one for other parcels.

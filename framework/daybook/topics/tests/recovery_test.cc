@@ -1,4 +1,6 @@
 // A command service whose log and topics do not have the same events.
+#include "daybook/topics/internal/publish/recovery.h"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -15,6 +17,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/engine/command_gate.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/bus/event_record.h"
@@ -24,8 +27,8 @@
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
-#include "daybook/topics/command_side.h"
 #include "daybook/topics/internal/query/followed_history.h"
+#include "daybook/topics/tests/topic_service.h"
 
 namespace daybook::topics::recovery_test {
 namespace {
@@ -116,45 +119,48 @@ bus::BusCommand FreeName(const std::string& key, const std::string& name) {
 }
 
 // As a query service's write.
-absl::StatusOr<runtime::CommandOutcome> Write(CommandSide& side, const bus::BusCommand& command) {
+absl::StatusOr<runtime::CommandOutcome> Write(TopicService& side, const bus::BusCommand& command) {
   const auto answer = std::make_shared<std::promise<absl::StatusOr<runtime::CommandOutcome>>>();
   runtime::CommandOptions options;
   options.id = command.id;
   options.fingerprint = "of the request";
-  DAYBOOK_RETURN_IF_ERROR(
-      side.router().Execute(command, options, [answer](auto outcome) { answer->set_value(std::move(outcome)); }));
+  DAYBOOK_RETURN_IF_ERROR(side.engine().router().Execute(
+      command, options, [answer](auto outcome) { answer->set_value(std::move(outcome)); }));
   return answer->get_future().get();
 }
 
-std::string ReasonOnceStopped(const CommandSide& side) {
-  EXPECT_TRUE(Eventually([&] { return absl::IsFailedPrecondition(side.CommandsReadiness()); }));
-  return ReasonOf(side.CommandsReadiness());
+std::string ReasonOnceStopped(const TopicService& side) {
+  EXPECT_TRUE(Eventually([&] { return absl::IsFailedPrecondition(side.engine().CommandsReadiness()); }));
+  return ReasonOf(side.engine().CommandsReadiness());
+}
+
+App LevelsAndNames() {
+  App app({.name = "test"});
+  app.Add<Level>().Add<Named>();
+  return app;
+}
+
+KafkaTopics Topics() {
+  return {.command_topics = {"level.commands", "named.commands"},
+          .routes = {{.category = "level", .events_topic = "level.events"},
+                     {.category = "named", .events_topic = "named.events"}}};
 }
 
 class RecoveryTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    ASSERT_TRUE(bus::EnsureTopics(bus_->admin(), TopicsOf(Options().service, 1), kLimit).ok());
+    ASSERT_TRUE(bus::EnsureTopics(bus_->admin(), TopicsOf(app_, Topics()), kLimit).ok());
     Start();
   }
 
-  CommandSideOptions Options(const std::string& directory = "data") const {
-    CommandSideOptions options;
-    options.service.name = "test";
-    options.service.aggregates = AggregatesOf<Level, Named>();
-    options.service.command_topics = {"level.commands", "named.commands"};
-    options.service.routes = {{.category = "level", .events_topic = "level.events"},
-                              {.category = "named", .events_topic = "named.events"}};
-    options.data_dir = Path(directory);
-    return options;
-  }
   std::string Path(const std::string& directory) const { return absl::StrCat(root_.path(), "/", directory); }
 
   void Start(bus::Bus* bus = nullptr) {
     side_.reset();
-    auto side = CommandSide::Start(Options(), bus == nullptr ? *bus_ : *bus);
-    ASSERT_TRUE(side.ok()) << side.status();
-    side_ = *std::move(side);
+    side_ = std::make_unique<TopicService>(app_, Topics(), bus == nullptr ? *bus_ : *bus, Path("data"));
+  }
+  absl::Status Recover(bus::Bus& bus, const std::string& directory = "data") const {
+    return internal::RecoverFromTopics(app_, Topics(), app::Settings::ForTests(Path(directory)), bus).status();
   }
 
   // Waits until every command on the topics is decided, and every event published.
@@ -165,7 +171,7 @@ class RecoveryTest : public ::testing::Test {
       if (!side_->consumer().Readiness().ok() || side_->consumer().stats().in_flight > 0) return false;
       const bus::EventPublisherStats events = side_->publisher().stats();
       return side_->publisher().Readiness().ok() && events.published == events.durable;
-    })) << side_->CommandsReadiness()
+    })) << side_->engine().CommandsReadiness()
         << side_->consumer().Readiness() << side_->publisher().Readiness();
   }
   void Stop() {
@@ -207,15 +213,14 @@ class RecoveryTest : public ::testing::Test {
     fs::copy(Path("snapshot"), Path("data"), fs::copy_options::recursive);
   }
   void RecoverAndStart() {
-    const auto recovered = RecoverFromTopics(Options(), *bus_);
-    ASSERT_TRUE(recovered.ok()) << recovered.status();
+    ASSERT_EQ(Recover(*bus_), absl::OkStatus());
     Start();
     Settle();
   }
 
   std::vector<std::string> Events() {
     std::vector<std::string> events;
-    for (const auto cursor = side_->store().ReadAll(Position(1)); cursor->Next().value_or(false);) {
+    for (const auto cursor = side_->engine().store().ReadAll(Position(1)); cursor->Next().value_or(false);) {
       const store::EventView& event = cursor->event();
       events.push_back(absl::StrCat(store::internal::LogMark{event.position, store::internal::TipOf(event)}.ToString(),
                                     " ", std::string(event.type), " ", std::string(event.data)));
@@ -230,13 +235,14 @@ class RecoveryTest : public ::testing::Test {
   }
   void Recreate(const std::string& topic) {
     ASSERT_TRUE(bus_->admin().DeleteTopic(topic, kLimit).ok());
-    ASSERT_TRUE(bus::EnsureTopics(bus_->admin(), TopicsOf(Options().service, 1), kLimit).ok());
+    ASSERT_TRUE(bus::EnsureTopics(bus_->admin(), TopicsOf(app_, Topics()), kLimit).ok());
   }
 
+  const App app_ = LevelsAndNames();
   testing::TemporaryDirectory root_;
   std::unique_ptr<bus::Bus> bus_ = testing::NewForgettingMemoryBus();
   FailingBus failing_ = FailingBus(*bus_);
-  std::unique_ptr<CommandSide> side_;
+  std::unique_ptr<TopicService> side_;
   std::uint64_t sent_since_start_ = 0;
 };
 
@@ -249,11 +255,11 @@ TEST_F(RecoveryTest, ALogBehindItsTopicsExecutesNoCommands) {
   Start();
   EXPECT_EQ(ReasonOf(Write(*side_, SetLevel("b", 1)).status()), "COMMAND_SERVICE_AWAY");
   EXPECT_EQ(ReasonOnceStopped(*side_), "TOPIC_AHEAD_OF_LOG");
-  EXPECT_THAT(side_->CommandsReadiness().ToString(), HasSubstr("holds position 2, and the log ends at 1"));
-  EXPECT_THAT(side_->CommandsReadiness().ToString(), HasSubstr("--recover_from_topics"));
+  EXPECT_THAT(side_->engine().CommandsReadiness().ToString(), HasSubstr("holds position 2, and the log ends at 1"));
+  EXPECT_THAT(side_->engine().CommandsReadiness().ToString(), HasSubstr("--recover_from_topics"));
   side_->Stop(kLimit);
   EXPECT_EQ(side_->consumer().stats().commands, 0U);
-  EXPECT_EQ(side_->store().DurableWatermark(), Position(1));
+  EXPECT_EQ(side_->engine().store().DurableWatermark(), Position(1));
   Start(&failing_);  // the conflict is not forgotten while the brokers are away
   EXPECT_EQ(ReasonOf(Write(*side_, SetLevel("b", 1)).status()), "COMMAND_SERVICE_AWAY");
 }
@@ -264,18 +270,19 @@ TEST_F(RecoveryTest, OnlyTheLogOfTheLastRunTakesWritesWhileTheBrokersAreAway) {
   Stop();
   Start(&failing_);
   EXPECT_TRUE(Write(*side_, SetLevel("a", 3)).ok());
-  EXPECT_EQ(side_->timelines(), "");
+  EXPECT_EQ(side_->engine().gate()->timelines(), "");
   Stop();
   fs::remove_all(Path("data/events"));
   fs::copy(Path("snapshot/events"), Path("data/events"), fs::copy_options::recursive);
   for (int start = 0; start < 3; ++start) {
     Start(&failing_);
     EXPECT_EQ(ReasonOf(Write(*side_, SetLevel("a", 5)).status()), "COMMAND_SERVICE_AWAY");
-    EXPECT_EQ(ReasonOf(side_->CommandsReadiness()), "TOPICS_NOT_COMPARED");
+    EXPECT_EQ(ReasonOf(side_->engine().CommandsReadiness()), "TOPICS_NOT_COMPARED");
   }
   failing_.polls_left = 1'000'000'000;
-  ASSERT_TRUE(Eventually([&] { return side_->CommandsReadiness().ok(); }));
-  EXPECT_THAT(side_->timelines().value_or(""), ::testing::EndsWith("@1")) << "the unpublished write is lost";
+  ASSERT_TRUE(Eventually([&] { return side_->engine().CommandsReadiness().ok(); }));
+  EXPECT_THAT(side_->engine().gate()->timelines().value_or(""), ::testing::EndsWith("@1"))
+      << "the unpublished write is lost";
 }
 
 TEST_F(RecoveryTest, ARetriedWriteMeetsItsRebuiltOutcomeAndTags) {
@@ -322,13 +329,13 @@ TEST_F(RecoveryTest, ACommandThatWasNeverDecidedIsDecidedAlthoughLaterWritesWere
   Stop();
   Send(SetLevel("a", 7));
   Send(SetLevel("a", 1));
-  CommandSideOptions lagging = Options();
-  lagging.service.command_topics = {"named.commands"};
-  side_ = *CommandSide::Start(lagging, *bus_);
+  KafkaTopics lagging = Topics();
+  lagging.command_topics = {"named.commands"};
+  side_ = std::make_unique<TopicService>(app_, lagging, *bus_, Path("data"));
   WriteAndSettle(SetLevel("a", 3));
   LoseDirectory();
   RecoverAndStart();
-  EXPECT_EQ(side_->store().DurableWatermark(), Position(4));
+  EXPECT_EQ(side_->engine().store().DurableWatermark(), Position(4));
 }
 
 TEST_F(RecoveryTest, ADeadLetterCanStillBeSentBack) {
@@ -340,7 +347,7 @@ TEST_F(RecoveryTest, ADeadLetterCanStillBeSentBack) {
   LoseDirectory();
   RecoverAndStart();
   SendAndSettle(command);
-  EXPECT_EQ(side_->store().DurableWatermark(), Position(2));
+  EXPECT_EQ(side_->engine().store().DurableWatermark(), Position(2));
   EXPECT_EQ(Records("level.commands.dlq").size(), 1U);
 }
 
@@ -367,7 +374,7 @@ TEST_F(RecoveryTest, AnInterruptedRecoveryOfRandomCommandsEndsWithTheSameLog) {
   random() % 2 == 0 ? RollBack() : LoseDirectory();
   for (std::int64_t polls = 100;; polls += static_cast<std::int64_t>(random() % 40)) {
     failing_.polls_left = polls;
-    const absl::Status recovered = RecoverFromTopics(Options(), failing_).status();
+    const absl::Status recovered = Recover(failing_);
     if (recovered.ok()) break;
     ASSERT_TRUE(absl::IsUnavailable(recovered)) << recovered;
   }
@@ -390,7 +397,7 @@ TEST_F(RecoveryTest, ADivergedLogIsKeptAndTheTopicsAreRecoveredIntoAnotherDirect
   EXPECT_EQ(ReasonOnceStopped(*side_), "TOPIC_OF_ANOTHER_LOG");
   EXPECT_FALSE(Write(*side_, SetLevel("b", 1)).ok());
   Stop();
-  EXPECT_EQ(ReasonOf(RecoverFromTopics(Options(), *bus_).status()), "TOPIC_OF_ANOTHER_LOG");
+  EXPECT_EQ(ReasonOf(Recover(*bus_)), "TOPIC_OF_ANOTHER_LOG");
   Start();
   EXPECT_EQ(Events(), diverged);
   Stop();
@@ -405,7 +412,7 @@ TEST_F(RecoveryTest, ARecoveryStopsAtAGapAndKeepsWhatIsBeforeIt) {
   SendAndSettle(SetLevel("a", 3));
   LoseDirectory();
   Recreate("named.events");
-  const absl::Status stopped = RecoverFromTopics(Options(), *bus_).status();
+  const absl::Status stopped = Recover(*bus_);
   EXPECT_EQ(ReasonOf(stopped), "EVENTS_MISSING");
   EXPECT_THAT(stopped.ToString(), HasSubstr("up to position 1. Position 2 is on none"));
   Start();
@@ -414,7 +421,8 @@ TEST_F(RecoveryTest, ARecoveryStopsAtAGapAndKeepsWhatIsBeforeIt) {
   Recreate("level.events");
   Start();
   Settle();
-  EXPECT_EQ(side_->store().Head(StreamId("level", "a"))->revision, Revision(2)) << "the command is decided again";
+  EXPECT_EQ(side_->engine().store().Head(StreamId("level", "a"))->revision, Revision(2))
+      << "the command is decided again";
 }
 
 TEST_F(RecoveryTest, AnAtomicCommandIsRecoveredWholeOrNotAtAll) {
@@ -430,7 +438,7 @@ TEST_F(RecoveryTest, AnAtomicCommandIsRecoveredWholeOrNotAtAll) {
   EXPECT_EQ(Events(), events);
   LoseDirectory();
   Recreate("level.events");  // the part at position 2 is still on its topic
-  EXPECT_THAT(RecoverFromTopics(Options(), *bus_).status().ToString(), HasSubstr("up to position 1."));
+  EXPECT_THAT(Recover(*bus_).ToString(), HasSubstr("up to position 1."));
 }
 
 TEST_F(RecoveryTest, AnExpiredTopicThatIsAheadIsNotToBeRecreatedButRecovered) {
@@ -443,14 +451,14 @@ TEST_F(RecoveryTest, AnExpiredTopicThatIsAheadIsNotToBeRecreatedButRecovered) {
   Start();
   EXPECT_EQ(ReasonOnceStopped(*side_), "TOPIC_AHEAD_OF_LOG");
   Stop();
-  ASSERT_TRUE(RecoverFromTopics(Options(), *bus_).ok());
+  ASSERT_TRUE(Recover(*bus_).ok());
   Start();
   EXPECT_TRUE(Eventually([&] { return ReasonOf(side_->publisher().Readiness()) == "EVENTS_MISSING"; }));
   EXPECT_EQ(Events(), before);
 }
 
 TEST_F(RecoveryTest, TwoServicesOnOneTopicBothStop) {
-  const std::unique_ptr<CommandSide> other = *CommandSide::Start(Options("other"), *bus_);
+  const auto other = std::make_unique<TopicService>(app_, Topics(), *bus_, Path("other"));
   Settle();
   ASSERT_TRUE(Eventually([&] { return other->publisher().Readiness().ok(); }));
   ASSERT_TRUE(Write(*other, SetLevel("a", 1)).ok());
@@ -469,7 +477,7 @@ TEST_F(RecoveryTest, TwoServicesOnOneTopicBothStop) {
   ASSERT_TRUE((*producer)->Flush(kLimit).ok());
   Write(*other, SetLevel("a", 3)).IgnoreError();  // its record hides the other one from a look at the topic's end
   EXPECT_EQ(ReasonOnceStopped(*other), "TOPIC_OF_ANOTHER_LOG");
-  EXPECT_THAT(RecoverFromTopics(Options("third"), *bus_).status().ToString(), HasSubstr("two services"));
+  EXPECT_THAT(Recover(*bus_, "third").ToString(), HasSubstr("two services"));
 }
 
 TEST_F(RecoveryTest, AnIdleServiceNoticesExpiryAndFillsARecreatedTopic) {
@@ -487,7 +495,7 @@ TEST_F(RecoveryTest, TimelinesReachQueryServicesAndSurviveTheNextRecovery) {
   WriteAndSettle(SetLevel("a", 1));
   LoseDirectory();
   RecoverAndStart();
-  const std::string timelines = side_->timelines().value_or("");
+  const std::string timelines = side_->engine().gate()->timelines().value_or("");
   EXPECT_THAT(timelines, ::testing::EndsWith("@1"));
   WriteAndSettle(SetLevel("a", 3));
   const bus::RecordBatch records = Records("level.events");
@@ -508,7 +516,7 @@ TEST_F(RecoveryTest, TimelinesReachQueryServicesAndSurviveTheNextRecovery) {
 
   LoseDirectory();
   RecoverAndStart();
-  EXPECT_THAT(side_->timelines().value_or(""), ::testing::StartsWith(timelines + " "));
+  EXPECT_THAT(side_->engine().gate()->timelines().value_or(""), ::testing::StartsWith(timelines + " "));
   WriteAndSettle(SetLevel("a", 5));
   EXPECT_TRUE(Eventually(
       [&] { return (*feed)->NextBatch({}, absl::Milliseconds(1)).ok() && of_engine.timeline() > first_fork; }));

@@ -11,8 +11,8 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter_topics.h"
 #include "daybook/observe/lag_watch.h"
-#include "daybook/topics/command_metrics.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
+#include "daybook/topics/internal/publish/latencies.h"
 #include "daybook/topics/internal/publish/stage_status.h"
 #include "daybook/topics/internal/publish/stage_work.h"
 #include "daybook/topics/internal/query/writes_server.h"
@@ -23,6 +23,17 @@ namespace {
 
 bool IsTransientStageError(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+}
+
+// Reports a stage's transient errors under the check "follows", which load balancers exclude. The API then stays in
+// service while the brokers are down.
+void AddStageCheck(const char* name, const std::function<absl::Status()>& check, app::Host& host) {
+  host.health().AddCheck(name, [check] {
+    const absl::Status status = check();
+    return IsTransientStageError(status) ? absl::OkStatus() : status;
+  });
+  // It reports other errors too, so that a status that changes between the two calls cannot pass both.
+  host.AddSharedCheck("follows", check);
 }
 
 void AddConsumingChecks(Consuming& consuming, app::FirstLoad& first, app::Host& host) {
@@ -81,24 +92,14 @@ class CommandRole final : public app::Extension {
   void GateCluster(app::SharedLog& log) {
     cluster_ = dynamic_cast<ClusterLog*>(&log);
     if (cluster_ == nullptr || !options_.stages.publishes) return;
-    cluster_->CheckReplicasWith([routes = options_.stages.side.service.routes, bus = bus_, count = log.partitions()](
+    cluster_->CheckReplicasWith([routes = options_.stages.service.routes, bus = bus_, count = log.partitions()](
                                     PartitionId partition, store::EventStore& replica, const auto& catch_up) {
       return CompareReplicaWithTopics(routes, *bus, partition, count, replica, catch_up);
     });
   }
 
-  void AddStageCheck(const char* name, const std::function<absl::Status()>& check, app::Host& host) const {
-    if (!options_.serves_api) return host.health().AddCheck(name, check);
-    host.health().AddCheck(name, [check] {
-      const absl::Status status = check();
-      return IsTransientStageError(status) ? absl::OkStatus() : status;
-    });
-    // It reports other errors too, so that a status that changes between the two calls cannot pass both.
-    host.AddSharedCheck("follows", check);
-  }
-
   void AddCopies(const TopicStages& stages, app::Host& host) const {
-    const CommandService& service = options_.stages.side.service;
+    const ServiceTopics& service = options_.stages.service;
     if (options_.stages.consumes) AddCommandTopicCopies(bus_->admin(), service.command_topics, host.copies());
     if (!options_.stages.publishes) return;
     const auto has_passed = [&stages](LogPlace place) { return stages.publishing()->HasPublished(place); };
@@ -106,7 +107,7 @@ class CommandRole final : public app::Extension {
   }
 
   void WatchStages(const TopicStages& stages, app::Engine& engine, app::Host& host) const {
-    const CommandService& service = options_.stages.side.service;
+    const ServiceTopics& service = options_.stages.service;
     if (const Consuming* const consuming = stages.consuming()) {
       app::internal::WatchUntilStop(ConsumingWork(*consuming, service.command_topics, *bus_), engine, host);
     }
@@ -121,8 +122,8 @@ class CommandRole final : public app::Extension {
       return absl::OkStatus();
     }
     TopicStagesOptions options = options_.stages;
-    if (options.consumes) options.side.on_answered = CommandLatencies(options_.captured, host.metrics());
-    if (options.publishes) options.side.on_published = PublishLatencies(host.metrics());
+    if (options.consumes) options.on_answered = CommandLatencies(options_.captured, host.metrics());
+    if (options.publishes) options.on_published = PublishLatencies(host.metrics());
     if (cluster_ != nullptr && options.publishes)
       options.on_conflict = [log = cluster_](const absl::Status& why) { log->RefuseCommands(why); };
     DAYBOOK_ASSIGN_OR_RETURN(auto started, TopicStages::Start(options, *bus_, engine));
@@ -139,7 +140,7 @@ class CommandRole final : public app::Extension {
         "topics", [&stages] { return stages.TopicsReadiness(); }, host);
     bus::DeadLetterBox* letters = nullptr;
     if (options.consumes) {
-      const CommandService& service = options.side.service;
+      const ServiceTopics& service = options.service;
       DAYBOOK_ASSIGN_OR_RETURN(
           auto followed, bus::DeadLetterTopics::Start({.name = service.name, .topics = service.command_topics}, *bus_));
       letters = &host.Keep(std::move(followed));

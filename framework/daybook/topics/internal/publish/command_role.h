@@ -21,9 +21,6 @@ struct CommandRoleOptions {
   absl::Duration drain_timeout = absl::Seconds(10);
   // How long Start waits for the engine's gate, so that the first requests after a normal start are not refused.
   absl::Duration gate_timeout = absl::Seconds(5);
-  // Reports the stages' transient errors under the check "follows", which load balancers exclude. The API then stays in
-  // service while the brokers are down.
-  bool serves_api = true;
 };
 
 // Returns the extension that runs the topic stages and the writes server, with their checks, metrics, dead letters and

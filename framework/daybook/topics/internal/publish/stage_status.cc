@@ -87,4 +87,8 @@ void AddStageStatus(const TopicStages& stages, const bus::DeadLetterBox* letters
   }
 }
 
+std::optional<std::uint64_t> DurablePositionIn(const std::string& status) {
+  return app::CountIn(status, "/stages/events/durable_position");
+}
+
 }  // namespace daybook::topics::internal

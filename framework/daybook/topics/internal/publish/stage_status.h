@@ -1,6 +1,10 @@
 #ifndef DAYBOOK_TOPICS_INTERNAL_PUBLISH_STAGE_STATUS_H_
 #define DAYBOOK_TOPICS_INTERNAL_PUBLISH_STAGE_STATUS_H_
 
+#include <cstdint>
+#include <optional>
+#include <string>
+
 #include "daybook/app/internal/admin/status_registry.h"
 #include "daybook/bus/dead_letter_box.h"
 #include "daybook/observe/metrics.h"
@@ -14,6 +18,9 @@ void AddStageMetrics(const TopicStages& stages, observe::Metrics& metrics);
 // Adds error, stages.commands and stages.events. `letters` may be null if no commands are consumed.
 void AddStageStatus(const TopicStages& stages, const bus::DeadLetterBox* letters,
                     app::internal::StatusRegistry& status);
+
+// Returns where the log ends, from the /status of a service that publishes. Returns nullopt for any other text.
+std::optional<std::uint64_t> DurablePositionIn(const std::string& status);
 
 }  // namespace daybook::topics::internal
 

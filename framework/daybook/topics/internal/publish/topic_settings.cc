@@ -1,6 +1,7 @@
 #include "daybook/topics/internal/publish/topic_settings.h"
 
 #include <cstddef>
+#include <utility>
 #include <vector>
 
 #include "daybook/base/config.h"
@@ -8,6 +9,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter_replay.h"
 #include "daybook/topics/internal/publish/forget_positions.h"
+#include "daybook/topics/internal/publish/recovery.h"
 #include "daybook/topics/kafka_settings.h"
 
 DAYBOOK_FLAG(int, in_flight_max, "Topics", 4096, "maximum commands in flight; the others stay on their topics");
@@ -26,7 +28,8 @@ DAYBOOK_FLAG(std::string, dead_letter_retention, "Topics", "",
 
 DAYBOOK_FLAG(
     std::string, replay_dead_letters, "Instead of serving", "",
-    "resend the dead letters of this command topic, unless there is a later command for the same aggregate, then exit");
+    "resend the dead letters of this command topic, unless there is a later command for the same aggregate, then exit; "
+    "with gateway_only, the dead letters of this captured topic");
 DAYBOOK_FLAG(bool, recover_from_topics, "Instead of serving", false,
              "append the events that the event topics have and the log lacks, as after a restore, then exit");
 
@@ -46,10 +49,10 @@ absl::Status Replay(const TopicSettings& settings, std::ostream& out) {
   return absl::OkStatus();
 }
 
-// It ignores --must_exist, which a service's settings often have, because it can recover into an empty directory.
-absl::Status Recover(const TopicSettings& settings, std::ostream& out) {
+absl::Status Recover(const TopicSettings& settings, const App& app, const app::Settings& service, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto bus, bus::OpenKafkaBus(settings.kafka));
-  DAYBOOK_ASSIGN_OR_RETURN(const RecoveredEvents recovered, RecoverFromTopics(settings.role.stages.side, *bus));
+  DAYBOOK_ASSIGN_OR_RETURN(const RecoveredEvents recovered,
+                           RecoverFromTopics(app, settings.role.stages.service, service, *bus));
   out << recovered.end.value() - recovered.after.value() << " events recovered; the log ends at position "
       << recovered.end.value() << ". Start the service without --recover_from_topics." << '\n';
   return absl::OkStatus();
@@ -57,7 +60,7 @@ absl::Status Recover(const TopicSettings& settings, std::ostream& out) {
 
 }  // namespace
 
-absl::StatusOr<TopicSettings> ReadTopicSettings(const CommandService& service) {
+absl::StatusOr<TopicSettings> ReadTopicSettings(ServiceTopics service) {
   TopicSettings settings;
   settings.replay_dead_letters = FlagValue(FLAGS_replay_dead_letters);
   settings.recover_from_topics = FlagValue(FLAGS_recover_from_topics);
@@ -67,13 +70,14 @@ absl::StatusOr<TopicSettings> ReadTopicSettings(const CommandService& service) {
   DAYBOOK_ASSIGN_OR_RETURN(settings.kafka, ReadKafkaSettings(service.name));
   DAYBOOK_ASSIGN_OR_RETURN(settings.role.writes, ReadWritesSettings());
   settings.role.upstream_admin = FlagValue(FLAGS_upstream_admin);
-  CommandSideOptions& side = settings.role.stages.side;
-  side.service = service;
-  side.forget_positions = ReadForgetPositions();
-  if (!FlagValue(FLAGS_create_topics)) side.topics = CommandSideOptions::Topics::kExpect;
-  side.replication = FlagValue(FLAGS_replication);
-  if (side.replication < 0 || side.replication > 32) return absl::InvalidArgumentError("--replication must be 0 to 32");
-  TopicRetention& retention = settings.role.stages.retention;
+  TopicStagesOptions& stages = settings.role.stages;
+  stages.service = std::move(service);
+  stages.forget_positions = ReadForgetPositions();
+  stages.creates_topics = FlagValue(FLAGS_create_topics);
+  stages.replication = FlagValue(FLAGS_replication);
+  if (stages.replication < 0 || stages.replication > 32)
+    return absl::InvalidArgumentError("--replication must be 0 to 32");
+  TopicRetention& retention = stages.retention;
   DAYBOOK_ASSIGN_OR_RETURN(retention.events,
                            daybook::internal::ParseRetention("events_retention", FlagValue(FLAGS_events_retention)));
   DAYBOOK_ASSIGN_OR_RETURN(
@@ -83,13 +87,14 @@ absl::StatusOr<TopicSettings> ReadTopicSettings(const CommandService& service) {
   if (in_flight_max < 1 || in_flight_max > 1'000'000) {
     return absl::InvalidArgumentError("--in_flight_max must be 1 to 1000000");
   }
-  side.in_flight_max = static_cast<std::size_t>(in_flight_max);
+  stages.in_flight_max = static_cast<std::size_t>(in_flight_max);
   return settings;
 }
 
-std::optional<absl::Status> RunTopicTask(const TopicSettings& settings, std::ostream& out) {
+std::optional<absl::Status> RunTopicTask(const TopicSettings& settings, const App& app, const app::Settings& service,
+                                         std::ostream& out) {
   if (!settings.replay_dead_letters.empty()) return Replay(settings, out);
-  if (settings.recover_from_topics) return Recover(settings, out);
+  if (settings.recover_from_topics) return Recover(settings, app, service, out);
   return std::nullopt;
 }
 

@@ -8,12 +8,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/bus/kafka/kafka_bus.h"
-#include "daybook/topics/command_side.h"
 #include "daybook/topics/internal/publish/command_role.h"
 
 namespace daybook::topics::internal {
 
-// The settings that Kafka() and RunCommands share.
+// The settings of the topic stages and their tasks.
 struct TopicSettings {
   CommandRoleOptions role;
   bus::KafkaOptions kafka;
@@ -21,11 +20,12 @@ struct TopicSettings {
   bool recover_from_topics = false;
 };
 
-// The caller enables the stages, and sets the data directory and the timeouts. kInvalidArgument names the setting.
-absl::StatusOr<TopicSettings> ReadTopicSettings(const CommandService& service);
+// The caller enables the stages, and sets the timeouts. kInvalidArgument names the setting.
+absl::StatusOr<TopicSettings> ReadTopicSettings(ServiceTopics service);
 
 // Runs --replay_dead_letters or --recover_from_topics, and prints the result. Returns nullopt if neither is set.
-std::optional<absl::Status> RunTopicTask(const TopicSettings& settings, std::ostream& out);
+std::optional<absl::Status> RunTopicTask(const TopicSettings& settings, const App& app, const app::Settings& service,
+                                         std::ostream& out);
 
 }  // namespace daybook::topics::internal
 

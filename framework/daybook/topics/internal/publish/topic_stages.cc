@@ -51,20 +51,19 @@ absl::Status EnsureServiceTopics(bus::Admin& admin, const std::vector<bus::Topic
 absl::StatusOr<std::unique_ptr<TopicStages>> TopicStages::Start(const TopicStagesOptions& options, bus::Bus& bus,
                                                                 app::Engine& engine) {
   std::unique_ptr<TopicStages> stages(new TopicStages(engine));
-  const CommandSideOptions& side = options.side;
   std::vector<bus::TopicSpec> specs;
   if (options.consumes) {
-    DAYBOOK_RETURN_IF_ERROR(stages->StartConsuming(side, bus));
-    specs = ConsumedTopics(side.service.command_topics, side.replication, options.retention);
+    DAYBOOK_RETURN_IF_ERROR(stages->StartConsuming(options, bus));
+    specs = ConsumedTopics(options.service.command_topics, options.replication, options.retention);
   }
   if (options.publishes) {
     DAYBOOK_RETURN_IF_ERROR(stages->StartPublishing(options, bus));
-    stages->PublishSchemas(side, bus);
+    stages->PublishSchemas(options, bus);
     const auto published =
-        PublishedTopics(side.service.routes, engine.partitions().size(), side.replication, options.retention);
+        PublishedTopics(options.service.routes, engine.partitions().size(), options.replication, options.retention);
     specs.insert(specs.end(), published.begin(), published.end());
   }
-  if (side.topics == CommandSideOptions::Topics::kCreate) {
+  if (options.creates_topics) {
     const absl::MutexLock lock(&stages->mu_);
     stages->topics_ = absl::UnavailableError("the topics are being checked");
     stages->topic_creator_ =
@@ -81,21 +80,17 @@ absl::Status TopicStages::StartPublishing(const TopicStagesOptions& options, bus
   if (engine_.is_shared() && options.journal.empty()) {
     return absl::InvalidArgumentError("a shared log can be published only with --cluster, which fences its publishers");
   }
-  const CommandService& service = options.side.service;
+  const ServiceTopics& service = options.service;
   PublishingOptions publishing;
   publishing.name = service.name;
   publishing.routes = service.routes;
-  for (bus::EventRoute& route : publishing.routes) {
-    const auto given = service.aggregates.upcasters.find(route.category);
-    if (route.upcasters.empty() && given != service.aggregates.upcasters.end()) route.upcasters = given->second;
-  }
-  publishing.aggregates = service.aggregates.parts;
+  publishing.aggregates = service.aggregates;
   if (engine_.is_shared()) {
     publishing.journal = options.journal;
     publishing.on_compared = options.on_conflict;
   }
   publishing.topics_expire = options.retention.events != absl::InfiniteDuration();
-  publishing.on_published = options.side.on_published;
+  publishing.on_published = options.on_published;
   publishing.engine = &engine_;
   if (auto* const gate = engine_.gate()) {
     publishing.on_compared = [gate](const absl::Status& result) { gate->OnCompared(result); };
@@ -104,27 +99,27 @@ absl::Status TopicStages::StartPublishing(const TopicStagesOptions& options, bus
   return absl::OkStatus();
 }
 
-void TopicStages::PublishSchemas(const CommandSideOptions& side, bus::Bus& bus) {
+void TopicStages::PublishSchemas(const TopicStagesOptions& options, bus::Bus& bus) {
   std::vector<std::string> topics;
-  for (const bus::EventRoute& route : side.service.routes) topics.push_back(route.events_topic);
+  for (const bus::EventRoute& route : options.service.routes) topics.push_back(route.events_topic);
   // No query service can read topics with public events, and the stored events are private.
-  if (topics.empty() || !CheckTopicsHaveStoredEvents(side.service.aggregates.parts).ok()) return;
+  if (topics.empty() || !CheckTopicsHaveStoredEvents(options.service.aggregates).ok()) return;
   using IfMissing = SchemaPublisher::IfMissing;
   schemas_ = std::make_unique<SchemaPublisher>(
       bus, SchemasTopicOf(topics), app::internal::SchemaHistoryOf(engine_.aggregates(), engine_.directory().path),
-      side.topics == CommandSideOptions::Topics::kCreate ? IfMissing::kCreate : IfMissing::kWait);
+      options.creates_topics ? IfMissing::kCreate : IfMissing::kWait);
 }
 
-absl::Status TopicStages::StartConsuming(const CommandSideOptions& side, bus::Bus& bus) {
+absl::Status TopicStages::StartConsuming(const TopicStagesOptions& options, bus::Bus& bus) {
   bus::CommandConsumerOptions consuming;
-  consuming.name = side.service.name;
-  consuming.topics = side.service.command_topics;
-  if (side.service.decode) consuming.decode = side.service.decode;
+  consuming.name = options.service.name;
+  consuming.topics = options.service.command_topics;
+  if (options.service.decode) consuming.decode = options.service.decode;
   if (const auto* const gate = engine_.gate()) consuming.may_read = [gate] { return gate->MayReadTopics(); };
   consuming.log_is_shared = engine_.is_shared();
-  consuming.in_flight_max = side.in_flight_max;
-  consuming.forget_positions = side.forget_positions;
-  consuming.on_answered = side.on_answered;
+  consuming.in_flight_max = options.in_flight_max;
+  consuming.forget_positions = options.forget_positions;
+  consuming.on_answered = options.on_answered;
   DAYBOOK_ASSIGN_OR_RETURN(consuming_,
                            Consuming::Start(std::move(consuming), bus, engine_.partition(), engine_.router()));
   return absl::OkStatus();

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_TOPICS_INTERNAL_PUBLISH_TOPIC_STAGES_H_
 #define DAYBOOK_TOPICS_INTERNAL_PUBLISH_TOPIC_STAGES_H_
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <stop_token>
@@ -15,21 +16,27 @@
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/bus/bus.h"
-#include "daybook/topics/command_side.h"
 #include "daybook/topics/internal/publish/consuming.h"
 #include "daybook/topics/internal/publish/publishing.h"
+#include "daybook/topics/internal/publish/service_topics.h"
 #include "daybook/topics/internal/schemas_topic.h"
 
 namespace daybook::topics::internal {
 
 struct TopicStagesOptions {
-  CommandSideOptions side = {};
+  ServiceTopics service = {};
   bool consumes = false;
   bool publishes = false;
   std::string journal = {};  // see PublishingOptions
   // In a cluster, it is called when a publisher finds events on its topics that the log lacks. May be empty.
   std::function<void(const absl::Status&)> on_conflict = {};
   TopicRetention retention = {};
+  bool creates_topics = true;
+  int replication = 1;                                                 // see bus::TopicSpec
+  std::size_t in_flight_max = 4096;                                    // see bus::CommandConsumerOptions
+  std::vector<std::string> forget_positions = {};                      // see bus::CommandConsumerOptions
+  std::function<void(const bus::AnsweredCommand&)> on_answered = {};   // may be empty
+  std::function<void(const bus::PublishedRecord&)> on_published = {};  // may be empty
 };
 
 // Connects an engine to its topics. It creates them, consumes commands, publishes events and drives the engine's gate.
@@ -59,8 +66,8 @@ class TopicStages {
   explicit TopicStages(app::Engine& engine) : engine_(engine) {}
 
   absl::Status StartPublishing(const TopicStagesOptions& options, bus::Bus& bus);
-  void PublishSchemas(const CommandSideOptions& side, bus::Bus& bus);
-  absl::Status StartConsuming(const CommandSideOptions& side, bus::Bus& bus);
+  void PublishSchemas(const TopicStagesOptions& options, bus::Bus& bus);
+  absl::Status StartConsuming(const TopicStagesOptions& options, bus::Bus& bus);
   void CreateTopics(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs, const std::stop_token& stop);
 
   app::Engine& engine_;

@@ -48,7 +48,7 @@ bool StoresProcesses(const app::internal::AggregatePart& aggregate) {
 absl::Status CheckQueryRole(const QueryRoleOptions& options, const app::internal::ServiceParts& parts,
                             const std::string& data_dir) {
   if (data_dir.empty()) return absl::InvalidArgumentError("--data_dir must not be empty");
-  if (!options.may_share_directory && app::PartitionsIn(data_dir) != 0) {
+  if (app::PartitionsIn(data_dir) != 0) {
     return absl::FailedPreconditionError(absl::StrCat(data_dir,
                                                       " holds a log, which a query service would ignore. Start without "
                                                       "--queries_only, or give the query service its own --data_dir"));

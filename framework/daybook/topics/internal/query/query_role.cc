@@ -26,7 +26,7 @@
 #include "daybook/runtime/partition_set.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/internal/history_file.h"
-#include "daybook/topics/command_metrics.h"
+#include "daybook/topics/internal/publish/stage_status.h"
 #include "daybook/topics/internal/query/checked_events.h"
 #include "daybook/topics/internal/query/command_service_watch.h"
 #include "daybook/topics/internal/query/query_checks.h"
@@ -194,7 +194,7 @@ absl::Status QueryRole::Configure(app::EngineOptions& engine, app::Host& host) {
   };
   external.opens_when = [this] { return CheckComplete(); };
   if (watch_ == nullptr) external.write_refusal = NotServedHere();
-  return ConfigureRemoteWrites(options_, partitions_, watch_, *history_, engine, host);
+  return ConfigureRemoteWrites(options_, partitions_, watch_, engine, host);
 }
 
 absl::Status QueryRole::Start(app::Engine& engine, app::Host& host) {

@@ -28,8 +28,6 @@ struct QueryRoleOptions {
   // Used if the number of partitions is neither stored nor can be discovered; 0 = wait until it is discovered.
   std::size_t assumed_partitions = 0;
   bool restricts_callers = false;
-  // RunQueries and RunCommands can share a data directory, because the latter has no read models.
-  bool may_share_directory = false;
   std::string kafka_brokers = {};  // for messages only
 };
 

@@ -23,8 +23,8 @@ struct WritesSettings {
 // Reads --writes_address and its TLS files. kInvalidArgument names the setting.
 absl::StatusOr<WritesSettings> ReadWritesSettings();
 
-// Logs the address with the service's note, and warns if the connection is not protected.
-void LogWrites(const WritesSettings& settings, const std::string& note);
+// Logs the address, and warns if the connection is not protected.
+void LogWrites(const WritesSettings& settings);
 
 }  // namespace daybook::topics::internal
 

@@ -1,5 +1,5 @@
 // The service's aggregates between its topics, on the bus inside the process.
-#include "daybook/topics/command_side.h"
+#include "beneficiary/processes/topics.h"
 
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/client.h"
 #include "beneficiary/domain/topics.h"
-#include "beneficiary/processes/commands.h"
+#include "beneficiary/processes/aggregates.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/bus/command_record.h"
@@ -22,25 +22,28 @@
 #include "daybook/cloudevents/binary_mode.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forgetting_bus.h"
+#include "daybook/topics/tests/topic_service.h"
 
 namespace beneficiary {
 namespace {
 
 namespace bus = daybook::bus;
 using daybook::testing::Eventually;
-using daybook::topics::CommandSide;
+using daybook::topics::TopicService;
 
 constexpr absl::Duration kLimit = absl::Seconds(60);
 
-class CommandSideTest : public ::testing::Test {
+class TopicsTest : public ::testing::Test {
  protected:
-  void SetUp() override { Start(); }
+  void SetUp() override {
+    Start();
+    ASSERT_TRUE(Eventually([&] { return side_->stages().Readiness().ok(); }));
+  }
 
   void Start() {
-    auto side = CommandSide::Start({.service = BeneficiaryCommands()}, *bus_);
-    ASSERT_TRUE(side.ok()) << side.status();
-    side_ = *std::move(side);
-    EXPECT_TRUE(Eventually([&] { return side_->TopicsReadiness().ok() && side_->publisher().Readiness().ok(); }));
+    daybook::App app({.name = "beneficiary"});
+    AddAggregates(app);
+    side_ = std::make_unique<TopicService>(app, BeneficiaryTopics(), *bus_);
   }
 
   static bus::BusCommand CommandOf(const daybook::StreamId& stream, const google::protobuf::Message& message) {
@@ -92,7 +95,7 @@ class CommandSideTest : public ::testing::Test {
   }
 
   std::unique_ptr<bus::Bus> bus_ = daybook::testing::NewForgettingMemoryBus();
-  std::unique_ptr<CommandSide> side_;
+  std::unique_ptr<TopicService> side_;
   std::uint64_t sent_ = 0;
 };
 
@@ -119,7 +122,7 @@ commands::v1::SyncClient SyncTheClient(const std::string& name) {
 const daybook::StreamId kBeneficiary("beneficiary", "157402e8-078d-5764-bea8-198235e56fd6");
 const daybook::StreamId kClient("client", "257402e8-078d-5764-bea8-198235e56fd6");
 
-TEST_F(CommandSideTest, CommandsComeInAndEventsAndStatesGoOut) {
+TEST_F(TopicsTest, CommandsComeInAndEventsAndStatesGoOut) {
   Send(kClientCommands, kClient, SyncTheClient("Acme"));
   Send(kBeneficiaryCommands, kBeneficiary, Sync("Ada"));
   Send(kBeneficiaryCommands, kBeneficiary, Sync("Ada"));
@@ -151,11 +154,11 @@ TEST_F(CommandSideTest, CommandsComeInAndEventsAndStatesGoOut) {
       EXPECT_EQ(event->metadata.source_time, daybook::Timestamp::FromMillis(1'700'000'000'123));
     }
   }
-  EXPECT_EQ(positions.size(), side_->store().DurableWatermark().value());
+  EXPECT_EQ(positions.size(), side_->engine().store().DurableWatermark().value());
   EXPECT_EQ(positions.rbegin()->first, positions.size());
 }
 
-TEST_F(CommandSideTest, AStateIsTheWholeAggregate) {
+TEST_F(TopicsTest, AStateIsTheWholeAggregate) {
   Send(kBeneficiaryCommands, kBeneficiary, Sync("Ada"));
   WaitUntilPublished();
   const bus::RecordBatch states = Read(kBeneficiaryStates);
@@ -170,11 +173,11 @@ TEST_F(CommandSideTest, AStateIsTheWholeAggregate) {
   ASSERT_TRUE(context.ok()) << context.status();
   EXPECT_EQ(context->data_type, "beneficiary.state.v1.BeneficiaryState");
   EXPECT_EQ(context->source, "/daybook/beneficiary/0/state");
-  EXPECT_EQ(context->sequence, side_->store().DurableWatermark());
+  EXPECT_EQ(context->sequence, side_->engine().store().DurableWatermark());
 }
 
 // Compaction keeps the last record of a key: it must hold nothing of the one before, the image of BOS's row included.
-TEST_F(CommandSideTest, AStateAfterAMaskingAtBosHoldsTheMaskOnly) {
+TEST_F(TopicsTest, AStateAfterAMaskingAtBosHoldsTheMaskOnly) {
   Send(kBeneficiaryCommands, kBeneficiary, Sync("Ada Lovelace"));
   commands::v1::AmendBeneficiary amended;
   amended.set_name("Ada King");
@@ -192,7 +195,7 @@ TEST_F(CommandSideTest, AStateAfterAMaskingAtBosHoldsTheMaskOnly) {
 }
 
 // As after an upgrade, or after the client has moved to the other side.
-TEST_F(CommandSideTest, AChangeThatIsReadAgainWithAnotherOwnerAndTimeGetsItsFirstAnswer) {
+TEST_F(TopicsTest, AChangeThatIsReadAgainWithAnotherOwnerAndTimeGetsItsFirstAnswer) {
   Send(kBeneficiaryCommands, kBeneficiary, Sync("Ada"));
   commands::v1::AmendBeneficiary amended;
   amended.set_name("Ada King");
@@ -212,7 +215,7 @@ TEST_F(CommandSideTest, AChangeThatIsReadAgainWithAnotherOwnerAndTimeGetsItsFirs
   EXPECT_EQ(side_->consumer().stats().duplicates, 2u);
 }
 
-TEST_F(CommandSideTest, OfTwoChangesAtTheSameTimeTheOwnersStays) {
+TEST_F(TopicsTest, OfTwoChangesAtTheSameTimeTheOwnersStays) {
   Send(kBeneficiaryCommands, kBeneficiary, Sync("Ada"));
   commands::v1::AmendBeneficiary amended;
   amended.set_name("Ada King");
@@ -230,7 +233,7 @@ TEST_F(CommandSideTest, OfTwoChangesAtTheSameTimeTheOwnersStays) {
   EXPECT_EQ(state.details().name(), "Ada King");
 }
 
-TEST_F(CommandSideTest, AChangeIsCalledWhatBosCallsIt) {
+TEST_F(TopicsTest, AChangeIsCalledWhatBosCallsIt) {
   Send(kBeneficiaryCommands, kBeneficiary, Sync("Ada"), "beneficiary.imported");
   Send(kBeneficiaryCommands, kBeneficiary, Sync("Ada Lovelace"));
   commands::v1::ForgetFromBos forget;
@@ -242,15 +245,15 @@ TEST_F(CommandSideTest, AChangeIsCalledWhatBosCallsIt) {
             (std::vector<std::string>{"beneficiary.imported", "beneficiary.updated", "beneficiary.erased (gone)"}));
 }
 
-TEST_F(CommandSideTest, TopicsThatAreOtherwiseThanTheyMustBeAreNamed) {
+TEST_F(TopicsTest, TopicsThatAreOtherwiseThanTheyMustBeAreNamed) {
   side_.reset();
   bus_ = daybook::testing::NewForgettingMemoryBus();
   ASSERT_TRUE(bus_->admin()
                   .CreateTopic({.topic = kClientEvents, .partitions = 3, .replication = 1, .config = {}}, kLimit)
                   .ok());
-  side_ = *CommandSide::Start({.service = BeneficiaryCommands()}, *bus_);
-  EXPECT_TRUE(Eventually([&] { return absl::IsFailedPrecondition(side_->TopicsReadiness()); }));
-  EXPECT_NE(side_->TopicsReadiness().ToString().find(kClientEvents), std::string::npos);
+  Start();
+  EXPECT_TRUE(Eventually([&] { return absl::IsFailedPrecondition(side_->stages().TopicsReadiness()); }));
+  EXPECT_NE(side_->stages().TopicsReadiness().ToString().find(kClientEvents), std::string::npos);
 }
 
 }  // namespace

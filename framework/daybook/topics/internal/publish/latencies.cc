@@ -1,6 +1,5 @@
-#include "daybook/topics/command_metrics.h"
+#include "daybook/topics/internal/publish/latencies.h"
 
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <string_view>
@@ -8,11 +7,8 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/app/partition_metrics.h"
-#include "daybook/app/status_json.h"
-#include "daybook/topics/internal/publish/stage_status.h"
 
-namespace daybook::topics {
+namespace daybook::topics::internal {
 
 namespace {
 
@@ -69,20 +65,4 @@ std::function<void(const bus::PublishedRecord&)> PublishLatencies(observe::Metri
   };
 }
 
-void ExposeCommandSide(CommandSide& side, observe::Metrics& metrics) {
-  app::ExposePartition(side.partition(), metrics);
-  internal::AddStageMetrics(side.stages(), metrics);
-}
-
-std::string StatusOf(CommandSide& side, const bus::DeadLetterBox& letters, const app::DataDirectory& directory) {
-  app::internal::StatusRegistry status;
-  internal::AddStageStatus(side.stages(), &letters, status);
-  status.AddSerialized("data_dir", [&directory] { return ToJson(directory); });
-  return status.Json();
-}
-
-std::optional<std::uint64_t> DurablePositionIn(const std::string& status) {
-  return app::CountIn(status, "/stages/events/durable_position");
-}
-
-}  // namespace daybook::topics
+}  // namespace daybook::topics::internal

@@ -1,4 +1,4 @@
-#include "beneficiary/processes/commands.h"
+#include "beneficiary/processes/topics.h"
 
 #include <algorithm>
 #include <string>
@@ -7,7 +7,6 @@
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/client.h"
 #include "beneficiary/domain/topics.h"
-#include "beneficiary/processes/aggregates.h"
 
 namespace beneficiary {
 
@@ -47,12 +46,8 @@ bus::EventRoute Route(const std::string& events, const std::string& states) {
 
 }  // namespace
 
-daybook::topics::CommandService BeneficiaryCommands() {
-  daybook::App app(daybook::AppInfo{});
-  AddAggregates(app);
-  return {.name = "beneficiary-command",
-          .aggregates = daybook::topics::AggregatesOf<Beneficiary, Client>(app),
-          .command_topics = {kBeneficiaryCommands, kClientCommands},
+daybook::topics::KafkaTopics BeneficiaryTopics() {
+  return {.command_topics = {kBeneficiaryCommands, kClientCommands},
           .routes = {Route<Beneficiary>(kBeneficiaryEvents, kBeneficiaryStates),
                      Route<Client>(kClientEvents, kClientStates)}};
 }

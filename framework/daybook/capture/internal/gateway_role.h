@@ -1,0 +1,39 @@
+#ifndef DAYBOOK_CAPTURE_INTERNAL_GATEWAY_ROLE_H_
+#define DAYBOOK_CAPTURE_INTERNAL_GATEWAY_ROLE_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "daybook/app/app.h"
+#include "daybook/app/settings.h"
+#include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/capture/live_gateway.h"
+
+// The role --gateway_only. The process has no log and no API: it turns the captured tables' topics into command topics.
+// Of the gateways in one group, one is active and the others are standbys.
+namespace daybook::capture::internal {
+
+struct GatewayRole {
+  bus::KafkaOptions kafka;
+  LiveGatewayOptions live;
+  absl::Duration sweep_interval;
+  std::string replay_dead_letters;  // a captured topic, whose dead letters are resent instead of serving
+};
+
+void DeclareGatewayRole(app::Settings& settings);
+
+// Completes `live` with the role's own settings. kInvalidArgument names a wrong one.
+absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live, const app::Settings& settings);
+
+// Serves until a signal ends the process, or resends the dead letters.
+absl::Status RunGatewayRole(const GatewayRole& role, const App& app, const app::Settings& settings);
+
+// Refuses a gateway's directory for a service that captures into its own log. That service would move the gateway's
+// positions past changes that never reach the command topics.
+absl::Status CheckIsNoGatewayDirectory(const std::string& data_dir);
+
+}  // namespace daybook::capture::internal
+
+#endif  // DAYBOOK_CAPTURE_INTERNAL_GATEWAY_ROLE_H_

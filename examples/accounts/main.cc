@@ -1,14 +1,11 @@
 #include <google/protobuf/empty.pb.h>
 
-#include <functional>
-
 #include "accounts/account.h"
 #include "accounts/report.h"
 #include "accounts/sagas.h"
 #include "daybook/app/app.h"
 #include "daybook/app/json_calls.h"
 #include "daybook/auth/oidc.h"
-#include "daybook/base/config.h"
 #include "daybook/erasure/sweep.h"
 #include "daybook/postgres/database.h"
 #include "daybook/projection/states.h"
@@ -20,8 +17,6 @@ DAYBOOK_PARTNER(Validator, validator);
 // [partner]
 DAYBOOK_PARTNER(Bank, bank);  // --bank_url, --bank_token_file and --bank_timeout
 // [partner]
-DAYBOOK_FLAG(bool, restrict_subscriptions, "Edges", false, "subscribers need the role support, as the history does");
-DAYBOOK_DECLARE_FLAG(int, edition);  // the framework's; it implies restrict_subscriptions
 
 namespace accounts {
 
@@ -53,13 +48,13 @@ static daybook::App MakeService() {
   // [routes]
   // [register]
   const daybook::process::RetryPolicy retry = {absl::Milliseconds(200), absl::Seconds(30)};
-  app.Process<Saga<Provisioning>, From::kBeginning, Account>().HeldToOwner();
+  app.Process<Saga<Provisioning>, From::kBeginning, Account>();
   app.With(JsonCalls<v1::Order, Empty>("open ledger", Bank, "/ledgers/open", {.retry = retry}));
   app.With(JsonCalls<v1::Order, Empty>("close ledger", Bank, "/ledgers/close", {.retry = retry}));
   app.With(JsonCalls<v1::Order, v1::Card>("issue card", Bank, "/cards/issue", {.retry = retry, .required = {"id"}}));
   app.With(JsonCalls<v1::Order, Empty>("cancel card", Bank, "/cards/cancel", {.retry = retry}));
   // [register]
-  app.Process<Saga<Validation>, From::kBeginning, Account>().HeldToOwner();
+  app.Process<Saga<Validation>, From::kBeginning, Account>();
   const daybook::app::JsonCallOptions options = {.retry = retry, .required = {"valid"}};
   app.With(JsonCalls<v1::Applicant, v1::Verdict>("validate", Validator, "/validations", options));
 
@@ -75,11 +70,7 @@ static daybook::App MakeService() {
 
   // Settings decide whether the service sweeps erased data, publishes to Kafka, and runs as a cluster.
   app.With(daybook::erasure::Sweep());
-  const auto is_restricted = [] {
-    return daybook::FlagValue(FLAGS_restrict_subscriptions) || daybook::FlagValue(FLAGS_edition) != 0;
-  };
-  app.With(daybook::subscriptions::ServeWith({.roles = {"support"}, .is_enabled = is_restricted}));
-  app.With(daybook::subscriptions::ServeIf(std::not_fn(is_restricted)));
+  app.With(daybook::subscriptions::ServeWith({.roles = {"support"}}));
   app.With(daybook::topics::Cluster()).With(daybook::topics::Kafka());
   return app;
 }

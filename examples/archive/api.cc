@@ -11,7 +11,6 @@
 #include "daybook/app/long_reads.h"
 #include "daybook/app/message_json.h"
 #include "daybook/app/pipeline.h"
-#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/http/query.h"
@@ -92,22 +91,12 @@ void ServeErasure(const app::Pipeline& pipeline, Subject::Keys keys, const app::
   pipeline.Execute<Subject>(caller, v1::Erase(), *std::move(write), std::move(respond));
 }
 
-bool RestrictsCallers(const app::EdgeSettings& edges) {
-  return edges.admission.knows_clients() || edges.admission.knows_roles();
-}
-
 class ApiExtension final : public app::Extension {
  public:
   explicit ApiExtension(std::string service) : service_(std::move(service)) {}
 
   absl::Status ReadSettings(const app::Settings& settings) override {
     requires_roles_ = RequiresRoles(settings.edges);
-    if (requires_roles_ || !RestrictsCallers(settings.edges)) return absl::OkStatus();
-    daybook::Log(
-        daybook::LogLevel::kWarning, "edition 2027 closes this gap in the access rules; turn it on with --edition=2027",
-        {{"exposure",
-          absl::StrCat("every caller who may write all clients can replay into any topic and erase, without the roles ",
-                       kReplayRole, " and ", kEraseRole)}});
     return absl::OkStatus();
   }
 
@@ -164,7 +153,9 @@ class ApiExtension final : public app::Extension {
 
 }  // namespace
 
-bool RequiresRoles(const app::EdgeSettings& edges) { return edges.edition >= 2027 && RestrictsCallers(edges); }
+bool RequiresRoles(const app::EdgeSettings& edges) {
+  return edges.admission.knows_clients() || edges.admission.knows_roles();
+}
 
 std::unique_ptr<app::Extension> Api(std::string service) { return std::make_unique<ApiExtension>(std::move(service)); }
 

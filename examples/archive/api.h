@@ -11,7 +11,7 @@ namespace archive {
 inline constexpr char kReplayRole[] = "archive-replay";
 inline constexpr char kEraseRole[] = "archive-erase";
 
-// Returns whether replays and erasures need those roles. They do from edition 2027, unless callers are unrestricted.
+// Returns whether replays and erasures need those roles. They do, unless callers are unrestricted.
 bool RequiresRoles(const daybook::app::EdgeSettings& edges);
 
 // Serves GET /archive and POST /erasures. `service` is the app's name.

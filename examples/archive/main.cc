@@ -44,7 +44,7 @@ struct Replays : daybook::projection::States<Replay> {
   static constexpr std::string_view kName = "replays.v1";
 };
 
-// Declares the routes of replays once the settings are known, because their role depends on the edition.
+// Declares the routes of replays once the settings are known, because an open archive requires no role.
 class ReplayRoutes final : public app::Extension {
  public:
   explicit ReplayRoutes(daybook::App& app) : app_(app) {}

@@ -9,7 +9,7 @@ namespace payee {
 // [service]
 daybook::App MakeService() {
   using daybook::http::Method;
-  daybook::App app({.name = "payee", .about = "The tutorial's payees.", .version = "0.1.0", .edition = 2027});
+  daybook::App app({.name = "payee", .about = "The tutorial's payees.", .version = "0.1.0"});
   app.Add<Payee>();
   app.Project<Directory, Payee>();
   app.Process<Expiry, daybook::process::From::kNow, Payee>();

@@ -125,7 +125,7 @@ class Deployment(contextlib.ExitStack):
 
     def _start_instances(self, binary: pathlib.Path, folder: pathlib.Path, count: int, brokers: str) -> None:
         flags = ["--read_clients_header=X-Read-Clients", "--write_clients_header=X-Write-Clients",
-                 "--roles_header=X-Roles", "--edition=2027"]
+                 "--roles_header=X-Roles"]
         for partner in ("validator", "bank"):
             flags += [f"--{partner}_url={self.partner.url}", f"--{partner}_timeout=500ms"]
         if brokers:

@@ -31,7 +31,7 @@ class LoginDemo(contextlib.ExitStack):
         self.instance = Instance(binary, folder / "instance", [admin_port, *ports], [
             f"--oidc_issuer={self.issuer}", "--oidc_audience=accounts", "--oidc_console_client=console",
             "--admin_view_role=ops-view", "--admin_data_role=ops-data", "--admin_action_role=ops-act",
-            f"--cors_origins={self.issuer}", "--edition=2027",
+            f"--cors_origins={self.issuer}",
             f"--validator_url={partner.url}", f"--bank_url={partner.url}"])
         self.callback(self.instance.kill)
         self.instance.wait_ready()

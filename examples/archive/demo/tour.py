@@ -64,10 +64,10 @@ class Tour:
         self.sidecar = Sidecar(folder / "sidecar", sidecar, uri=self.mongo.uri, kafka_brokers=self.kafka.bootstrap,
                                collection="insurance.quotes", entity="quote", type_field="eventType", topic=LIVE,
                                key_field="quoteId", version_field="version", time_field="createdAt",
-                               omit="_id,createdAt,eventType,riskScore", edition=2027)
+                               omit="_id,createdAt,eventType,riskScore")
         self.archive = Archive(folder / "archive", archive, kafka_brokers=self.kafka.bootstrap,
-                               topics=f"{LIVE},{BACKFILL}", edition=2027)
-        self.billing = Billing(folder / "billing", billing, listen=f"quotes={self.archive.grpc}", edition=2027)
+                               topics=f"{LIVE},{BACKFILL}")
+        self.billing = Billing(folder / "billing", billing, listen=f"quotes={self.archive.grpc}")
         for program in (self.sidecar, self.archive, self.billing):
             running.callback(program.stop, clean=False)
 

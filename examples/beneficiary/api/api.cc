@@ -32,7 +32,7 @@ namespace {
 constexpr std::size_t kCountedAtMost = 10'000;
 
 // Says who may use each path that does not simply need the beneficiary's client. Service enforces these rules.
-std::map<std::string, std::string> SpecialAccess(RolesFrom roles_from, int edition) {
+std::map<std::string, std::string> SpecialAccess(RolesFrom roles_from) {
   const bool has_roles = roles_from == RolesFrom::kHeader;
   const std::string writes_all = "the right to write all clients";
   const std::string filtered = "every caller, who sees only the clients that it may read";
@@ -40,8 +40,7 @@ std::map<std::string, std::string> SpecialAccess(RolesFrom roles_from, int editi
           {"/v1/beneficiaries/{id}:screening-result",
            has_roles ? "the right to write its client; and the role reviewer" : writes_all},
           {"/v1/operations:batch", "as for each of its commands"},
-          {"/v1/operations/{operation_id}",
-           edition >= 2027 ? "the sender, or a caller with all clients" : "the right to read or write its client"},
+          {"/v1/operations/{operation_id}", "the sender, or a caller with all clients"},
           {"/v1/screening-reviews", filtered},
           {"/v1/conflicts", filtered},
           {"/v1/beneficiary-requirements", "every caller"},
@@ -55,7 +54,6 @@ class BeneficiaryApi final : public app::Extension {
       : start_refusal_finder_(std::move(start_refusal_finder)), subscriptions_(subscriptions) {}
 
   absl::Status ReadSettings(const app::Settings& settings) override {
-    edition_ = settings.edges.edition;
     if (!settings.edges.admission.knows_roles()) options_.roles_from = RolesFrom::kClients;
     options_.compat_instance = daybook::FlagValue(FLAGS_compat_instance);
     if (!options_.compat_instance.empty()) return absl::OkStatus();
@@ -98,7 +96,7 @@ class BeneficiaryApi final : public app::Extension {
 
   // Only --print_access uses this, because the API serves its own document.
   std::string OpenApiPaths() const override {
-    const std::map<std::string, std::string> special = SpecialAccess(options_.roles_from, edition_);
+    const std::map<std::string, std::string> special = SpecialAccess(options_.roles_from);
     boost::json::value paths = boost::json::parse(std::string(internal::OpenApiDocument())).at("paths");
     for (auto& path : paths.as_object()) {
       const auto found = special.find(path.key_c_str());
@@ -115,7 +113,6 @@ class BeneficiaryApi final : public app::Extension {
   const StartRefusalFinder start_refusal_finder_;
   const app::Extension* const subscriptions_;
   Service::Options options_;
-  int edition_ = 0;
   std::unique_ptr<Service> service_;
   std::unique_ptr<GrpcApi> grpc_;
 };

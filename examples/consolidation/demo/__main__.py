@@ -23,7 +23,7 @@ def main() -> int:
     try:
         with contextlib.suppress(KeyboardInterrupt), contextlib.ExitStack() as running:
             folder = pathlib.Path(running.enter_context(tempfile.TemporaryDirectory(prefix="daybook-tables-")))
-            merger = Merger(folder, running, Tables(folder / "tables", arguments.program, edition=2027))
+            merger = Merger(folder, running, Tables(folder / "tables", arguments.program))
             merger.tables.start()
             merger.change(100)
             merger.resolve_and_verify()

@@ -16,7 +16,7 @@
 // Thread safety: as Host.
 namespace daybook::app {
 
-// Reads the admin roles, the admin address's TLS files and --edition. A program that calls it has these settings.
+// Reads the admin roles and the admin address's TLS files. A program that calls it has these settings.
 // kInvalidArgument names a wrong one.
 absl::Status ReadAdminSettings(EdgeSettings& edges);
 

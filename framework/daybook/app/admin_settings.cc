@@ -2,11 +2,8 @@
 #include <string>
 
 #include "daybook/app/admin_protection.h"
-#include "daybook/app/internal/edition.h"
 #include "daybook/base/config.h"
 
-DAYBOOK_FLAG(int, edition, "Edges", 0,
-             "2027 turns on that edition's stricter access rules; 0 = the edition that the program declares");
 DAYBOOK_FLAG(std::string, admin_view_role, "Edges", "",
              "the role that operators need to look at the admin address; empty = it authenticates nobody");
 DAYBOOK_FLAG(std::string, admin_data_role, "Edges", "", "the role that operators need to see event data there");
@@ -20,8 +17,6 @@ DAYBOOK_FLAG(std::string, admin_client_ca_file, "Edges", "",
 namespace daybook::app {
 
 absl::Status ReadAdminSettings(EdgeSettings& edges) {
-  edges.edition = FlagValue(FLAGS_edition);
-  if (!internal::IsEdition(edges.edition)) return absl::InvalidArgumentError("--edition must be 2027, or 0");
   edges.admin_roles = {FlagValue(FLAGS_admin_view_role), FlagValue(FLAGS_admin_data_role),
                        FlagValue(FLAGS_admin_action_role)};
   const TlsFiles tls = {FlagValue(FLAGS_admin_certificate_file), FlagValue(FLAGS_admin_key_file),

@@ -11,7 +11,6 @@
 #include "daybook/app/internal/admin/operator_gate.h"
 #include "daybook/app/internal/api/access_checks.h"
 #include "daybook/app/internal/api/authentication.h"
-#include "daybook/app/internal/edition.h"
 #include "daybook/app/internal/startup/assembly.h"
 #include "daybook/app/internal/startup/store_repair.h"
 #include "daybook/app/internal/upgrade/waiting_work.h"
@@ -26,6 +25,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/observe/private_files.h"
+#include "daybook/store/rocks/internal/log_folder.h"
 
 namespace daybook {
 
@@ -58,16 +58,10 @@ app::internal::ViewPart* LastList(app::internal::ServiceParts& parts, const std:
   return nullptr;
 }
 
-absl::Status ServeAll(const Extensions& extensions, const app::ApiContext& context, http::Router& router,
-                      std::vector<rpc::ServiceEntry>& services) {
-  for (const auto& extension : extensions) DAYBOOK_RETURN_IF_ERROR(extension->Serve(context, router, services));
-  return absl::OkStatus();
-}
-
 // Starts a service as parts of a host. It must outlive them.
 struct Assembly {
   absl::Status Start();
-  absl::Status ReportExposures() const;
+  absl::Status CheckRules() const;
   absl::Status StartAccessControl();
   absl::Status StartEngine(const Extensions& active);
   absl::Status OpenEngine(app::EngineOptions options, const Extensions& active);
@@ -81,8 +75,7 @@ struct Assembly {
   const app::internal::ServiceParts parts;
   const Extensions extensions;
   app::Host& host;
-  const app::internal::LogOpener open_log = {};  // set in a service that has only a log
-  const app::internal::RouteServer serve = {};   // set in every other service
+  const app::internal::RouteServer serve;
   app::ExternalEvents external = {};
   app::Engine* engine = nullptr;
 };
@@ -105,7 +98,7 @@ absl::Status Assembly::OpenEngine(app::EngineOptions options, const Extensions& 
     DAYBOOK_ASSIGN_OR_RETURN(feed, app::internal::BackupFeed::Add(settings, options, host));
   }
   host.NoteStartStep("opening the stores");
-  auto opened = open_log ? open_log(std::move(options)) : app::Engine::Open(parts, std::move(options));
+  auto opened = app::Engine::Open(parts, std::move(options));
   if (!opened.ok()) {
     for (const auto& extension : active) {
       if (auto* const repair = dynamic_cast<app::internal::StoreRepair*>(extension.get()))
@@ -120,13 +113,6 @@ absl::Status Assembly::OpenEngine(app::EngineOptions options, const Extensions& 
 
 absl::Status Assembly::StartEngine(const Extensions& active) {
   app::EngineOptions options = EngineOptionsOf(settings);
-  if (open_log) {
-    options.log_only = true;
-    DAYBOOK_RETURN_IF_ERROR(OpenEngine(std::move(options), active));
-    app::internal::ExposeStorage(*engine, host);
-    ExposeLog();
-    return absl::OkStatus();
-  }
   app::LagBoard& lags = host.Keep(std::make_unique<app::LagBoard>(host.metrics(), info.captures));
   options.on_shown = lags.handler();
   DAYBOOK_RETURN_IF_ERROR(OpenEngine(std::move(options), active));
@@ -178,22 +164,17 @@ absl::StatusOr<app::internal::PublicAddresses> Assembly::StartEdges() {
   std::stable_partition(describing.begin(), describing.end(),
                         [](const auto& one) { return dynamic_cast<app::internal::ServesLog*>(one.get()) == nullptr; });
   for (const auto& extension : describing) routes.openapi_paths.push_back(extension->OpenApiPaths());
-  // In a query service, the extensions come first: they had to serve the declared paths themselves in earlier releases.
-  if (is_query_service()) DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, routes.rest, routes.grpc));
   DAYBOOK_RETURN_IF_ERROR(app::internal::AddDeclaredRoutes(info, parts, *engine, external.write_refusal, routes, host));
-  if (!is_query_service()) DAYBOOK_RETURN_IF_ERROR(ServeAll(extensions, context, routes.rest, routes.grpc));
+  for (const auto& extension : extensions) DAYBOOK_RETURN_IF_ERROR(extension->Serve(context, routes.rest, routes.grpc));
   routes.edges = &settings.edges;
   return serve(*engine, std::move(routes));
 }
 
-absl::Status Assembly::ReportExposures() const {
+absl::Status Assembly::CheckRules() const {
   const bool has_subscribers =
       !settings.edges.open_access && std::ranges::none_of(extensions, &app::Extension::RunsInQueryService);
   const auto subscriptions = app::internal::SubscriptionsOf(has_subscribers ? extensions : Extensions());
   DAYBOOK_RETURN_IF_ERROR(app::internal::CheckExposures(parts, subscriptions));
-  const app::internal::Exposures exposures = app::internal::ExposuresOf(parts, subscriptions);
-  std::ranges::for_each(exposures.undeclared, app::internal::WarnOfExposure);
-  std::ranges::for_each(exposures.unchecked, app::internal::WarnOfExposure);
   if (settings.roles.Has(app::internal::ProcessRole::kConsumer) && !settings.edges.open_access &&
       app::internal::DeclaresRules(parts)) {
     Log(LogLevel::kWarning,
@@ -214,22 +195,21 @@ absl::Status Assembly::StartAccessControl() {
 
 absl::Status Assembly::Start() {
   DAYBOOK_RETURN_IF_ERROR(parts.mistake);
-  settings.edges.edition = std::max(settings.edges.edition, parts.edition);
   DAYBOOK_RETURN_IF_ERROR(StartAccessControl());
-  DAYBOOK_RETURN_IF_ERROR(ReportExposures());
+  DAYBOOK_RETURN_IF_ERROR(CheckRules());
   DAYBOOK_RETURN_IF_ERROR(host.ServeProbes(settings.edges.admin_address));
   Extensions active = extensions;
   if (std::ranges::any_of(active, [](const auto& extension) { return extension->RunsInQueryService(); })) {
     std::erase_if(active, [](const auto& other) { return !other->RunsInQueryService() && !other->RunsEverywhere(); });
   }
+  DAYBOOK_RETURN_IF_ERROR(store::internal::MoveLogIntoPartitionFolder(settings.data_dir));
   DAYBOOK_RETURN_IF_ERROR(StartEngine(active));
   host.NoteStartStep("starting the extensions and listeners");
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Start(*engine, host));
-  if (!open_log && !is_query_service())
+  if (!is_query_service())
     DAYBOOK_RETURN_IF_ERROR(app::internal::CheckAndWatchHandlers(parts, settings.accept_schema_changes, *engine, host));
   app::internal::AddConsoleRoutes(parts, *engine, host);
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));
-  if (open_log) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const app::internal::PublicAddresses bound, StartEdges());
   for (const std::string& address : app::internal::OpenAddresses(parts, settings.edges)) {
     Log(LogLevel::kWarning,
@@ -253,7 +233,6 @@ absl::Status Assembly::Start() {
 
 app::Settings app::internal::AdjustedSettings(const App& app, const Extensions& extensions, app::Settings settings) {
   EnableAuthentication(app.parts(), settings.edges.admission);
-  settings.edges.edition = std::max(settings.edges.edition, app.parts().edition);
   for (const auto& extension : extensions) extension->AdjustSettings(app, settings);
   if (settings.verify) settings.roles.Declare(ProcessRole::kVerify, "verify");
   if (settings.print_access) settings.roles.Declare(ProcessRole::kPrintAccess, "print_access");
@@ -264,26 +243,13 @@ app::Settings app::internal::AdjustedSettings(const App& app, const Extensions& 
   return settings;
 }
 
-app::internal::ServiceParts app::internal::PartsUnder(const Settings& settings, const App& app) {
-  ServiceParts parts = app.parts();
-  if (IsEdition(parts.edition)) parts.edition = std::max(parts.edition, settings.edges.edition);
-  return parts;
-}
-
 absl::Status app::internal::StartServiceWith(RouteServer serve, const App& app, const Settings& settings,
                                              Extensions extensions, Host& host) {
-  Assembly assembly = {app.info(), settings, PartsUnder(settings, app), std::move(extensions),
-                       host,       nullptr,  std::move(serve)};
+  Assembly assembly = {app.info(), settings, app.parts(), std::move(extensions), host, std::move(serve)};
   return host.Keep(std::make_unique<Assembly>(std::move(assembly))).Start();
 }
 
-absl::Status app::internal::StartService(ServiceParts parts, LogOpener open_log, const Settings& settings,
-                                         Extensions extensions, Host& host) {
-  Assembly assembly = {{}, settings, std::move(parts), std::move(extensions), host, std::move(open_log)};
-  return host.Keep(std::make_unique<Assembly>(std::move(assembly))).Start();
-}
-
-App::App(AppInfo info) : info_(std::move(info)) { parts_.edition = info_.edition; }
+App::App(AppInfo info) : info_(std::move(info)) {}
 App::~App() = default;
 App::App(App&&) noexcept = default;
 
@@ -291,13 +257,6 @@ App& App::With(std::unique_ptr<app::Extension> extension) {
   extensions_.push_back(std::move(extension));
   parts_.follows_route = false;
   return *this;
-}
-
-App App::CopyAs(AppInfo info) const {
-  App copy(std::move(info));
-  copy.parts_ = parts_;
-  copy.extensions_ = extensions_;
-  return copy;
 }
 
 void App::AddExternalModel(app::internal::ModelPart model) {
@@ -375,15 +334,8 @@ std::vector<std::string> App::SpreadTaggedCategories() const {
   return spread;
 }
 
-bool App::HasProcesses() const { return !parts_.processes.empty(); }
-
 absl::Status App::AddModels(store::KeyValue& read_models, projection::ProjectionRunner& runner) const {
   return app::internal::AddModels(parts_, read_models, runner);
-}
-
-absl::Status App::ServeExtensions(const app::ApiContext& context, http::Router& router,
-                                  std::vector<rpc::ServiceEntry>& services) const {
-  return ServeAll(extensions_, context, router, services);
 }
 
 absl::Status App::ReadExtensionSettings(const app::Settings& settings) const {

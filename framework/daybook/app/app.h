@@ -54,13 +54,13 @@ struct AppInfo {
   std::map<std::string, std::string> renamed_settings;
   // Overrides the defaults of settings, by their original names: {"http_address", "127.0.0.1:8081"}.
   std::map<std::string, std::string> default_settings;
-  // 2027 turns on the stricter access rules of docs/guides/editions.md. Use it for every new service. 0 = none.
-  int edition = 0;
+  // The environment prefixes of programs that this one has replaced, such as "GATEWAY". Their variables are refused.
+  std::vector<std::string> former_env_prefixes = {};
 };
 
 struct AggregateOptions {
   runtime::SnapshotPolicy snapshots = runtime::SnapshotPolicy::EveryEvents(100);
-  codec::Upcasters upcasters;  // applied for commands, tags, read models and topics::AggregatesOf(app)
+  codec::Upcasters upcasters;  // applied for commands, tags, read models and topics
 };
 
 // A running service. Thread safety: call all methods from one thread.
@@ -153,15 +153,12 @@ class App {
   template <RunnableProcess P, Aggregate... As>
   App& ProcessIf(std::function<std::optional<process::From>()> from);
 
-  // Holds the commands of the most recently added saga or outbox to the client that owns its trigger's aggregate:
+  // Lets the most recently added process manager, saga or outbox change the aggregates of every client:
   //
-  //   app.Process<Saga<Enrolling>, From::kNow, Student>().HeldToOwner();
+  //   app.Process<Saga<Paying>, From::kNow, Payment>().AcrossOwners();
   //
-  // A command for another client's aggregate is then rejected with CLIENT_NOT_ALLOWED. With OwnedBy, this is the
-  // default from edition 2027. docs/guides/access.md has the rules.
-  App& HeldToOwner();
-
-  // Lets the most recently added process manager, saga or outbox change the aggregates of every client.
+  // With OwnedBy, a saga or a timer otherwise stays with the client that owns its trigger's aggregate. A command for
+  // another client's aggregate is then rejected with CLIENT_NOT_ALLOWED. docs/guides/access.md has the rules.
   App& AcrossOwners();
 
   // Adds an outbox (core/outbox.h), which makes external calls and schedules commands for the aggregate's events. It
@@ -262,7 +259,7 @@ class App {
   // A list then has only the rows that the rule admits. Other requests fail with CALLER_NOT_ALLOWED.
   App& Allow(const rules::CallerRule& rule);
 
-  // Declares a rule once for an aggregate or a row type. It needs edition 2027.
+  // Declares a rule once for an aggregate or a row type.
   //
   //   app.Add<Wallet>().Protect<Wallet>(Role("staff") || CallerIs("owner"));
   //
@@ -329,23 +326,16 @@ class App {
   std::vector<std::string> TaggedCategories() const;
   // Returns the tagged categories without a PlacementOf. With several partitions, Decide cannot query their tags.
   std::vector<std::string> SpreadTaggedCategories() const;
-  // Returns whether the app has process managers. They run only in the program that holds the log.
-  bool HasProcesses() const;
   // Adds the read models to a runner, which may read events from any source. Replaced read models of earlier releases
   // are deleted from `read_models`, which must be the runner's store.
   absl::Status AddModels(store::KeyValue& read_models, projection::ProjectionRunner& runner) const;
   // Lets the extensions read their settings. The program must have parsed them already.
   absl::Status ReadExtensionSettings(const app::Settings& settings) const;
-  // Adds the routes and gRPC services of the extensions. The extensions live as long as this app.
-  absl::Status ServeExtensions(const app::ApiContext& context, http::Router& router,
-                               std::vector<rpc::ServiceEntry>& services) const;
   // Internal to the framework: returns the aggregates that were added.
   const std::vector<app::internal::AggregatePart>& aggregates() const { return parts_.aggregates; }
   // Internal to the framework: return everything that was declared.
   const AppInfo& info() const { return info_; }
   const app::internal::ServiceParts& parts() const { return parts_; }
-  // Internal to the framework: returns a copy with another identity. Both share the extensions added so far.
-  App CopyAs(AppInfo info) const;
 
  private:
   absl::Status Run(const app::Settings& settings) const;

@@ -23,11 +23,11 @@ absl::Status App::Run(const app::Settings& settings) const {
                            std::cout);
   }
   if (settings.print_access) {
-    return app::internal::PrintAccess(app::internal::PartsUnder(settings, *this), extensions_,
+    return app::internal::PrintAccess(parts_, extensions_,
                                       app::internal::AdjustedSettings(*this, extensions_, settings), std::cout);
   }
   if (!settings.plan_upgrade.empty()) {
-    DAYBOOK_RETURN_IF_ERROR(app::internal::CheckExposures(app::internal::PartsUnder(settings, *this), {}));
+    DAYBOOK_RETURN_IF_ERROR(app::internal::CheckExposures(parts_, {}));
     return app::internal::PrintUpgradePlan(parts_, extensions_, settings, std::cout);
   }
   DAYBOOK_RETURN_IF_ERROR(app::CheckIsNoBackup(settings.data_dir));  // before an extension creates topics or files
@@ -50,6 +50,7 @@ absl::Status App::Run(const app::Settings& settings) const {
 int App::Main(int argc, char** argv) {
   ConfigOptions about = {
       info_.name, info_.about, info_.version, EnvPrefixOf(info_.name), info_.renamed_settings, info_.default_settings};
+  about.former_env_prefixes = info_.former_env_prefixes;
   about.defaults.try_emplace("data_dir", info_.name + "-data");
   const auto read = [this]() -> absl::StatusOr<app::Settings> {
     DAYBOOK_ASSIGN_OR_RETURN(app::Settings settings, app::ReadSettings(info_.name));

@@ -24,8 +24,6 @@ DAYBOOK_FLAG(bool, open_access, "Edges", false,
              "for development: let every caller do everything, although the service declares an owner or roles");
 DAYBOOK_FLAG(std::vector<std::string>, cors_origins, "Edges", {},
              "the origins whose pages may call the REST API, such as https://app.example.org, separated by commas");
-DAYBOOK_FLAG(bool, end_event_streams, "Edges", false,
-             "end each response of server-sent events after one page, for clients that read it to its end");
 DAYBOOK_FLAG(double, caller_rate, "Edges", 0,
              "average rate limit for each caller, in requests per second; 0 = no limit");
 DAYBOOK_FLAG(double, caller_burst, "Edges", 100, "burst size of the rate limit, in requests");
@@ -75,7 +73,6 @@ absl::StatusOr<EdgeSettings> ReadEdgeSettings() {
     return absl::InvalidArgumentError("TLS needs both --tls_certificate_file and --tls_key_file");
   }
   settings.open_access = FlagValue(FLAGS_open_access);
-  settings.end_event_streams = FlagValue(FLAGS_end_event_streams);
   settings.cors_origins = FlagValue(FLAGS_cors_origins);
   DAYBOOK_RETURN_IF_ERROR(ReadAdminSettings(settings));
   settings.drain_timeout = FlagValue(FLAGS_drain_timeout);

@@ -36,10 +36,7 @@ struct EdgeSettings {
   bool open_access = false;                    // start without the headers that the declared access rules need
   std::vector<std::string> cors_origins = {};  // see http::ServerOptions
   AdminRoles admin_roles = {};
-  int edition = 0;  // see AppInfo::edition; the later of the two applies
-
   std::optional<TlsFiles> admin_tls = {};  // of the admin address; nullopt = in the clear
-  bool end_event_streams = false;          // each response of server-sent events has one page
 };
 
 // kInvalidArgument: a setting that makes no sense; the message names it.

@@ -131,9 +131,7 @@ Write Pipeline::WriteOf(WriteHead head, std::string_view verb, std::string_view 
   Write write = {.options = OptionsOf(impl_->name_space, head, verb, path, content)};
   write.options.deadline = ToAbslTime(Clock::System().Now()) + kCommandWait;
   // The id is derived from the caller's name.
-  if (!head.idempotency_key.empty() && impl_->engine != nullptr && impl_->engine->access().is_strict()) {
-    write.options.private_id = write.options.id;
-  }
+  if (!head.idempotency_key.empty() && impl_->engine != nullptr) write.options.private_id = write.options.id;
   write.conditions = std::move(head.conditions);
   write.prefer = std::move(head.prefer);
   return write;
@@ -209,8 +207,7 @@ absl::StatusOr<WriteResult> Pipeline::FindOperation(const Caller& caller, std::s
                         "There is no such operation. It was never accepted, or its outcome has expired. In a "
                         "cluster, send the write's Consistency-Token, because this replica may be behind.");
   };
-  const auto hidden = [this] {
-    if (!impl_->engine->access().is_strict()) return Denied();
+  const auto hidden = [] {
     return WithReason(absl::PermissionDeniedError("The caller did not send this operation, or it does not exist."),
                       "CLIENT_NOT_ALLOWED");
   };

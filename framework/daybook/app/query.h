@@ -31,8 +31,8 @@ namespace daybook {
 // Thread safety: use it only during the handler's call, on that thread.
 // Invariants:
 //   1. All reads of one request see the same snapshot.
-//   2. Rows of clients that the caller may not read are absent. From edition 2027, so are the rows that its views and
-//      lists would hide, unless the query is Unprotected.
+//   2. Rows of clients that the caller may not read are absent. So are the rows that its views and lists would hide,
+//      unless the query is Unprotected.
 class QueryRows {
  public:
   virtual ~QueryRows() = default;

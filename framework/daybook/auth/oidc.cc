@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "daybook/app/internal/edition.h"
 #include "daybook/auth/internal/console_login.h"
 #include "daybook/auth/internal/issuer.h"
 #include "daybook/auth/internal/trust.h"
@@ -38,16 +37,8 @@ bool IgnoresTenants(const internal::Trust& trust) {
   return trust.options.clients_claim == internal::kNoTenants && !trust.lists_clients();
 }
 
-void WarnOfUncheckedTokens(const internal::Trust& trust) {
-  if (trust.checks_kind) return;
-  app::internal::WarnOfExposure("ID tokens and other kinds of token pass as access tokens if they list the audience");
-  if (!trust.AlsoAccepts(internal::kUncheckedBinding))
-    app::internal::WarnOfExposure("a token that is bound to a certificate or key is accepted from any sender");
-}
-
 absl::Status StartOidc(const OidcOptions& options, app::EdgeSettings& edges, app::Host& host) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<internal::Trust> trusts, internal::ReadTrusts(options, edges.edition));
-  WarnOfUncheckedTokens(trusts.front());
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<internal::Trust> trusts, internal::ReadTrusts(options));
   std::vector<internal::Issuer*> issuers;
   std::vector<internal::Verifier*> verifiers;
   for (const internal::Trust& trust : trusts) {
@@ -64,7 +55,7 @@ absl::Status StartOidc(const OidcOptions& options, app::EdgeSettings& edges, app
 }
 
 absl::StatusOr<internal::TrustReport> DescribeOidc(const OidcOptions& options, const app::EdgeSettings& edges) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<internal::Trust> trusts, internal::ReadTrusts(options, edges.edition));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<internal::Trust> trusts, internal::ReadTrusts(options));
   internal::TrustReport report;
   for (const internal::Trust& trust : trusts) {
     DAYBOOK_RETURN_IF_ERROR(trust.Locate(internal::Issuer(trust.options, trust.name).CheckFiles()));

@@ -34,7 +34,7 @@ DAYBOOK_FLAG(std::string, oidc_write_scope, "Tokens", "",
 DAYBOOK_FLAG(std::vector<std::string>, oidc_grants, "Tokens", {},
              "rights in addition to the claims: SUBJECT=role:ROLE, SUBJECT=read:CLIENT or SUBJECT=write:CLIENT");
 DAYBOOK_FLAG(std::vector<std::string>, oidc_also_accept, "Tokens", {},
-             "the other kinds of token that edition 2027 accepts: id_token, unchecked_binding or typ:TYPE");
+             "the other kinds of token to accept: id_token, unchecked_binding or typ:TYPE");
 DAYBOOK_FLAG(std::vector<std::string>, oidc_allowed_roles, "Tokens", {},
              "the roles that the claims may grant, or *; empty = all, but none if the issuer has {tenantid}");
 DAYBOOK_FLAG(std::vector<std::string>, oidc_allowed_clients, "Tokens", {},

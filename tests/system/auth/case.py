@@ -17,7 +17,6 @@ from stack.tokens import SigningKey
 from tests.system.service import Service
 
 SCHOOL, TOOL, ACCOUNTS = os.environ["AUTH_PROGRAMS"].split(os.pathsep)
-EDITION = "--edition=2027"
 ADMIN_ROLES = ("--admin_view_role=look", "--admin_data_role=data", "--admin_action_role=act")
 
 

@@ -5,7 +5,7 @@ import re
 import uuid
 
 from tests import ROOT
-from tests.system.auth.case import ACCOUNTS, EDITION, AuthCase, bearer, grpc_code, send
+from tests.system.auth.case import ACCOUNTS, AuthCase, bearer, grpc_code, send
 from tests.system.auth.operators_test import EXAMPLES
 from tests.system.service import Service, run_program
 
@@ -32,11 +32,11 @@ def example_of(operation):
 
 class ExamplesCase(AuthCase):
     def serve(self, program, *flags):
-        return self.enterContext(Service(program, self.folder / uuid.uuid4().hex, *self.oidc, EDITION, *flags))
+        return self.enterContext(Service(program, self.folder / uuid.uuid4().hex, *self.oidc, *flags))
 
     def access(self, program, *flags):
         """Returns who may use each route, after checking that no recorded route is missing."""
-        report = run_program(EXAMPLES[program], *self.oidc, EDITION, "--print_access", *flags).stdout
+        report = run_program(EXAMPLES[program], *self.oidc, "--print_access", *flags).stdout
         self.assertNotIn("its handler decides", report)
         recorded = (ROOT / "tests/repo/promise/recorded/routes.txt").read_text("utf-8")
         for method, path in re.findall(rf"(?m)^{program}:http:(\w+):(.*)$", re.sub(r"{\w+}", "{}", recorded)):
@@ -117,10 +117,8 @@ class ExamplesTest(ExamplesCase):
 
     def test_openapi_describes_subscriptions_and_idempotency_keys(self):
         partners = [f"--{name}_url={self.issuer.url}" for name in ("bank", "validator")]
-        for flags, roles in (([], ["support"]), (["--edition=0"], None),
-                             (["--edition=0", "--restrict_subscriptions"], ["support"])):
-            paths = self.paths(self.serve(ACCOUNTS, *partners, *flags))
-            self.assertEqual(paths["/events"]["get"].get("x-required-roles"), roles)
+        paths = self.paths(self.serve(ACCOUNTS, *partners))
+        self.assertEqual(paths["/events"]["get"]["x-required-roles"], ["support"])
         for is_enabled in (False, True):
             beneficiary = self.serve(EXAMPLES["beneficiary"], f"--subscriptions={is_enabled}")
             self.assertEqual("/events" in self.paths(beneficiary), is_enabled)
@@ -130,8 +128,7 @@ class ExamplesTest(ExamplesCase):
 
 
 class ArchiveTest(ExamplesCase):
-    def test_the_report_names_the_roles_only_under_the_edition(self):
-        strict, earlier = self.access("daybook-archive"), self.access("daybook-archive", "--edition=0")
+    def test_the_report_names_the_roles(self):
+        access = self.access("daybook-archive")
         for route, role in (("POST /erasures", "archive-erase"), ("PUT /replays/{id}", "archive-replay")):
-            self.assertEqual(strict[route], f"{earlier[route]}; and the role {role}")
-            self.assertIn("all clients", earlier[route])
+            self.assertRegex(access[route], f"all clients.*; and the role {role}$")

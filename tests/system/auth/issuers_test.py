@@ -3,7 +3,7 @@
 import json
 
 from stack.tokens import SigningKey
-from tests.system.auth.case import ADMIN_ROLES, EDITION, SCHOOL, AuthCase, bearer, grpc_code, send
+from tests.system.auth.case import ADMIN_ROLES, SCHOOL, AuthCase, bearer, grpc_code, send
 from tests.system.service import run_program
 
 ZITADEL_ROLES = "urn:zitadel:iam:org:project:roles"
@@ -42,7 +42,7 @@ class IssuersTest(AuthCase):
                               "discovery_url": f"{url}/policy?p={name}"} | own
             self.issuer.pages[f"/policy?p={name}"] = 200, {"issuer": f"{url}/{name}", "jwks_uri": f"{url}/extra/keys"}
         file.write_text(json.dumps(settings))
-        return self.start(EDITION, f"--oidc_extra_issuers_file={file}", *flags)
+        return self.start(f"--oidc_extra_issuers_file={file}", *flags)
 
     def test_each_providers_tokens_work_by_settings(self):
         service = self.start_with({name: settings | {"allowed_roles": ["staff"]}
@@ -156,7 +156,7 @@ class ReportTest(AuthCase):
     def run_with(self, text, *flags, code=0):
         file = self.folder / "issuers.json"
         file.write_text(text)
-        return run_program(SCHOOL, *self.oidc, EDITION, f"--oidc_extra_issuers_file={file}", "--listen=mirror=off",
+        return run_program(SCHOOL, *self.oidc, f"--oidc_extra_issuers_file={file}", "--listen=mirror=off",
                            "--print_access", *flags, code=code)
 
     def entry(self, **settings):
@@ -193,17 +193,15 @@ class ReportTest(AuthCase):
 
 
 class KindsTest(AuthCase):
-    def test_the_edition_refuses_other_kinds_of_token_unless_a_setting_accepts_them(self):
+    def test_other_kinds_of_token_are_refused_unless_a_setting_accepts_them(self):
         access = [self.key.sign(self.claims(), typ=one) for one in ("JWT", "at+jwt", "application/AT+JWT")]
         acceptable = [self.token(nonce="n"), self.token(at_hash="h"), self.token(token_use="id"), self.token(typ="ID"),
                       self.key.sign(self.claims(), typ="JOSE"), self.token(cnf={"jkt": "AAAA"}),
                       self.token(cnf={"x5t#S256": "A" * 43}), self.token(cnf={"x5t#S256": ""})]
         others = [self.key.sign(self.claims(), typ="logout+jwt"), self.token(typ="Refresh")]
-        for flags, statuses in (([EDITION], [200, 401, 401]),
-                                ([EDITION, "--oidc_also_accept=id_token,unchecked_binding,typ:JOSE"], [200, 200, 401]),
-                                ([], [200, 200, 200])):
+        for flags, statuses in (([], [200, 401, 401]),
+                                (["--oidc_also_accept=id_token,unchecked_binding,typ:JOSE"], [200, 200, 401])):
             service = self.start(*flags)
             for tokens, status in zip((access, acceptable, others), statuses, strict=True):
                 self.assertEqual([send(service, one, "GET /enrolments").status for one in tokens],
                                  [status] * len(tokens), flags)
-            self.assertEqual("".join(service.lines).count("ID tokens and other kinds"), 0 if flags else 1)

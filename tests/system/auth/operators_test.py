@@ -38,8 +38,7 @@ class OperatorsCase(AuthCase):
     def example(self, program, *flags, edges=("rest", "grpc", "admin")):
         """Starts a program, and checks its admin address."""
         service = self.enterContext(Service(EXAMPLES[program], self.folder / uuid.uuid4().hex, *self.oidc,
-                                            *self.protected, "--edition=2027", *flags, edges=edges,
-                                            until=Service.SERVING))
+                                            *self.protected, *flags, edges=edges, until=Service.SERVING))
         admin = address(service, "admin")
         self.assertEqual([self.https(admin, token, "PUT /log_level", "info")[0]
                           for token in ("", self.token(roles=["look"]))], [401, 403], program)
@@ -107,29 +106,26 @@ class AdminTest(OperatorsCase):
 
 
 class IntegrationsTest(OperatorsCase):
-    def test_the_archive_needs_roles_under_the_edition_and_warns_without_it(self):
-        flags = ("daybook-archive", "--offline", "--oidc_clients_claim=none", "--oidc_write_scope=write")
-        strict, earlier = self.example(*flags), self.example(*flags, "--edition=0")
-        self.wait_ready(strict)
-        self.wait_ready(earlier)
-        self.assertEqual("".join(earlier.lines).count("archive-replay"), 1)
+    def test_the_archive_needs_roles(self):
+        archive = self.example("daybook-archive", "--offline", "--oidc_clients_claim=none", "--oidc_write_scope=write")
+        self.wait_ready(archive)
         plain = self.token(scope="write")
         for role, line, body, status in (
                 ("archive-replay", "PUT /replays/r", {"topic": "t", "per_second": 5}, 201),
                 ("archive-replay", "POST /replays/r:cancel", {}, 200),
                 ("archive-erase", "POST /erasures", {"source": "/shop", "subject": "customer/7"}, 404)):
             tokens = (plain, self.token(roles=role), self.token(roles=role, scope="write"))
-            self.assertEqual([send(strict, token, line, body).status for token in tokens], [403, 403, status], line)
-            self.assertEqual(send(earlier, plain, line, body).status, status, line)
+            self.assertEqual([send(archive, token, line, body).status for token in tokens], [403, 403, status], line)
         for line in ("GET /archive", "GET /replays"):
-            self.assertEqual(send(strict, self.token(), line).status, 200)
+            self.assertEqual(send(archive, self.token(), line).status, 200)
 
-    def test_the_programs_on_kafka_require_tokens(self):
+    def test_the_roles_on_kafka_require_tokens(self):
         kafka = Cluster(self.folder / "kafka", brokers=1, session_ms=30_000)
         self.addCleanup(kafka.end)
         brokers = f"--kafka_brokers={kafka.start().bootstrap}"
         self.enterContext(mock.patch.dict(os.environ, self.variables))
-        command = self.example("beneficiary-command", brokers, edges=("admin",))
-        self.wait_ready(self.example("beneficiary-query", brokers,
+        command = self.example("beneficiary", brokers, "--consume_commands", "--publish_events", "--http_address=",
+                               "--grpc_address=", edges=("admin",))
+        self.wait_ready(self.example("beneficiary", brokers, "--queries_only",
                                      f"--upstream_admin=https://{address(command, 'admin')}"))
-        self.example("beneficiary-gateway", brokers, "--bos=uk:bos-uk", edges=("admin",))
+        self.example("beneficiary", brokers, "--gateway_only", "--bos=uk:bos-uk", edges=("admin",))

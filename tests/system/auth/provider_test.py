@@ -15,7 +15,7 @@ from stack.base import HOST, accepts, free_ports
 from stack.kafka_cluster import Cluster
 from stack.tls import Authority
 from tests import ROOT
-from tests.system.auth.case import ADMIN_ROLES, EDITION, AuthCase, address, bearer
+from tests.system.auth.case import ADMIN_ROLES, AuthCase, address, bearer
 from tests.system.service import Program, Service, wait_for
 
 
@@ -65,7 +65,7 @@ class RealProviderTest(AuthCase):
                                   certificate, authority.certificate, self.secret))
         wait_for(lambda: accepts(self.port), "the provider listens")
         self.tls = (f"certificate_file={certificate}", f"key_file={key}", f"client_ca_file={authority.certificate}")
-        self.oidc = (EDITION, f"--oidc_issuer=https://{HOST}:{self.port}", f"--oidc_ca_file={authority.certificate}",
+        self.oidc = (f"--oidc_issuer=https://{HOST}:{self.port}", f"--oidc_ca_file={authority.certificate}",
                      "--oidc_audience=school", "--oidc_write_scope=write", *ADMIN_ROLES,
                      *(f"--tls_{flag}" for flag in self.tls))
 

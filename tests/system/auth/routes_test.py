@@ -37,7 +37,6 @@ class Scenario:
                 self.key.sign(good, crit=["x"]), *(self.key.sign(good | change) for change in changes)]
 
     def check(self, command_side, service):
-        """A query service adds its declared routes after the extensions, so the command side's list counts too."""
         self.routes = {edge: routes_of(service, edge) | routes_of(command_side, edge) for edge in ("rest", "grpc")}
         self.routes["admin"] = routes_of(service, "admin")
         self.assertLessEqual({"GET /careless", "GET /events", "PUT /log_level", "POST /daybook.v1.Events/Follow"},
@@ -106,7 +105,8 @@ class Scenario:
         write = send(service, bob, "POST /enrolments/e3:withdraw", headers={"Prefer": "respond-async"}).headers
         self.assertEqual([send(service, token, f"GET {write['Operation-Location']}",
                                headers={"Consistency-Token": write["Consistency-Token"]}).status
-                          for token in (bob, staff, ann, self.token(clients="*"))], [200, 200, 403, 403])
+                          for token in (bob, self.root, staff, ann, self.token(clients="*"))],
+                         [200, 200, 403, 403, 403])
         self.assertEqual(send(service, self.token("e2"), "GET /enrolments/e2/history").status, 200)
         self.assertEqual(grpc_code(service, "/school.v1.Enrolments/Get", bearer(ann), KEY_E1), "OK")
 

@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed448, ed25519, paddin
 
 from stack.tokens import base64url, signing_input
 from tests.data_fault import data_fault
-from tests.system.auth.case import EDITION, AuthCase, send
+from tests.system.auth.case import AuthCase, send
 
 RSA_ALGORITHMS = [family + bits for family in ("RS", "PS") for bits in ("256", "384", "512")]
 ROUNDS = 3
@@ -76,7 +76,7 @@ class VerdictsTest(AuthCase):
         self.issuer.keys = [json.loads(jwt.get_algorithm_by_name(algorithm).to_jwk(key.public_key()))
                             | {"kid": str(number), "alg": algorithm} for number, (algorithm, key) in keys]
         self.library_keys = jwt.PyJWKSet(self.issuer.keys)
-        service = self.start(EDITION)
+        service = self.start()
         for number, (algorithm, key) in keys * ROUNDS:
             for token in self.candidates(str(number), algorithm, key, rng):
                 response = send(service, token, "GET /enrolments")

@@ -71,9 +71,7 @@ class Client:
 
     def look_up(self, write: Write, operation: str, node: Node, caller: str) -> None:
         """Asks for the outcome of a write as a restricted caller."""
-        is_strict = self.deployment.plan.has("edition")
-        may_see = caller == write.caller if is_strict else self.history.may_use(caller, write.wallet)
-        if self.request(node, caller, f"GET {operation}").status == 200 and not may_see:
+        if self.request(node, caller, f"GET {operation}").status == 200 and caller != write.caller:
             self.report.violate(5, "forbidden_read", f"{caller} sees the outcome of {write} at {node}")
 
     def send_batch(self, writes: list[Write], node: Node | None) -> None:

@@ -155,8 +155,6 @@ class Deployment(contextlib.ExitStack):
             flags |= {"oidc_issuer": ISSUER, "oidc_audience": "bank", "oidc_keys_file": self.servers.keys_file}
         else:
             flags |= {"read_clients_header": "x-read", "write_clients_header": "x-write", "roles_header": "x-roles"}
-        if self.plan.has("edition"):
-            flags["edition"] = 2027
         if self.plan.has("short_fetch_queue"):  # a reader that catches up pauses, and then checks its topic
             flags["kafka_properties"] = "consumer.queued.min.messages=50"
         if self.plan.has("postgres"):

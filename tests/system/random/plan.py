@@ -15,7 +15,7 @@ FEATURES = {
     "atomic": "", "rules": "", "tokens": "", "tight_limits": "", "topics": "", "heavy_load": "",
     "stored_timers": "outbox", "frequent_sweeps": "erasure",
     "retention": "replicated", "query_service": "replicated", "quick_moves": "copies", "four_instances": "copies",
-    "zones": "copies", "edition": "", "protect": "rules", "pinned": "partitions", "continuous_backup": "single",
+    "zones": "copies", "protect": "rules", "pinned": "partitions", "continuous_backup": "single",
     "timed_erasure": "outbox", "topic_listener": "listener_and_topics", "short_fetch_queue": "kafka",
 }
 FEATURE_SHARES = {"topics": 0.25, "stored_timers": 0.15, "query_service": 0.25, "four_instances": 0.3,
@@ -57,7 +57,7 @@ ACTIONS = RELEASES | MISTAKES | REPOSITORY_RESTORES | {
 IMPLIED = {
     "single": ("alone", "queries"), "replicated": ("cluster", "copies"), "peers": ("queries", "cluster", "copies"),
     "kafka": ("topics", "cluster", "copies"), "query_service": ("queries",), "calls": ("outbox", "saga"),
-    "repairs": ("cluster", "quick_moves"), "edition": ("rules",),
+    "repairs": ("cluster", "quick_moves"),
 }
 # These come last. After a restore, reads could see the old fold again until the next sample.
 LAST = ("forgotten_fold",)

@@ -80,7 +80,7 @@ class AdapterTest(unittest.TestCase):
     @classmethod
     def start(cls):
         cls.service = Service(TRANSFERS, cls.folder / "data", cls.brokers, "--consume_commands", "--publish_events",
-                              "--atomic_transfers", "--partitions=2", "--edition=2027")
+                              "--atomic_transfers", "--partitions=2")
 
     @classmethod
     def stop(cls):

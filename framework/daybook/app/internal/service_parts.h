@@ -36,6 +36,9 @@
 namespace daybook::process {
 template <class Definition>
 class Saga;
+namespace internal {
+struct SagaDefinition;
+}  // namespace internal
 }  // namespace daybook::process
 
 // What a service is made of, with the user's types behind functions: everything that works on it is compiled once.
@@ -154,8 +157,6 @@ StateFold StateFoldOf(codec::Upcasters upcasters) {
           InstanceStateOf<A>(), SagaDataOf<A>()};
 }
 
-struct ServiceParts;
-
 struct AggregatePart {
   std::string category;
   StateFold fold;
@@ -173,8 +174,6 @@ struct AggregatePart {
   std::uint64_t fold_version = 0;             // its kFoldVersion
   std::vector<const Message*> commands = {};  // the default instances
   bool is_used_by_others = false;             // a Decide of the program reads or changes it
-  // Set if it runs apart from its app, whose access rules still apply.
-  std::shared_ptr<const ServiceParts> whole = {};
 };
 
 struct CommandPart {
@@ -251,12 +250,13 @@ struct SagaPart {
   std::string category;
   std::vector<std::string> start_types;
   bool is_cancellable = false;
+  process::internal::SagaDefinition (*definition)() = nullptr;
 };
 
 template <class Definition>
 std::optional<SagaPart> SagaPartOf(const process::Saga<Definition>*, std::string_view category) {
   return SagaPart{std::string(category), TypeNamesOf(static_cast<const typename Definition::StartsOn*>(nullptr)),
-                  !std::is_void_v<typename Definition::CancelsOn>};
+                  !std::is_void_v<typename Definition::CancelsOn>, &process::Saga<Definition>::SagaDefinition};
 }
 // For a process manager that is not a saga.
 inline std::optional<SagaPart> SagaPartOf(const void*, std::string_view) { return std::nullopt; }
@@ -270,12 +270,11 @@ struct ProtectionPart {
 
 // Says whose aggregates a process manager or an outbox may change.
 struct ProcessReach {
-  enum class Declared { kNothing, kHeldToOwner, kAcrossOwners };
   std::string category;
   std::vector<std::string> followed;  // the categories whose events it gets
   std::optional<SagaPart> saga = {};
   bool is_outbox = false;
-  Declared declared = Declared::kNothing;
+  bool is_across_owners = false;
 };
 
 struct ServiceParts {
@@ -298,9 +297,7 @@ struct ServiceParts {
   std::vector<std::string> warnings;  // possible mistakes in the declarations, logged at startup
   std::optional<Authentication> authentication;
   bool has_caller_rules = false;
-  bool restricts_reads_by_caller = false;
   std::vector<ProtectionPart> protections;
-  int edition = 0;
   // If these are only some of an app's parts, the access rules come from all of them. May be null.
   std::shared_ptr<const ServiceParts> whole;
 

@@ -1,6 +1,7 @@
 // Owners and roles, on every way to a command or a read.
 #include <google/protobuf/empty.pb.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -59,12 +60,19 @@ App RestrictedApp() {
   app.OwnedBy("tenant");
   app.Command<Account, v1::Enable>(Method::kPost, "/accounts/{id}:enable").Needs("support");
   app.List<Accounts, v1::AccountState>("/accounts").Needs("audit");
-  app.View<Accounts, v1::AccountState>("/accounts/{id}");
+  app.View<Accounts, v1::AccountState>("/accounts/{id}").Unprotected();
   app.With(std::make_unique<CustomEnable>());
   return app;
 }
 
 using AccessTest = OwnedTest;
+
+// An outcome belongs to its sender, so this caller has another name than those of As.
+Headers AsStranger(const std::string& roles = "", Headers more = {}) {
+  Headers headers = As("other", roles, std::move(more));
+  std::ranges::find(headers, "x-caller-identity", &Headers::value_type::first)->second = "eve";
+  return headers;
+}
 
 TEST_F(AccessTest, EveryRestRouteToACommandNeedsItsRole) {
   Start(RestrictedApp());
@@ -76,7 +84,7 @@ TEST_F(AccessTest, EveryRestRouteToACommandNeedsItsRole) {
     const Reply replayed = Send(method, path, As("*", "audit", key));
     EXPECT_EQ(replayed.status, 403) << path;
     EXPECT_THAT(replayed.body, HasSubstr("needs the role support"));
-    EXPECT_THAT(Send(method, path, As("other", "support", key)).body, HasSubstr("client-not-allowed"));
+    EXPECT_THAT(Send(method, path, AsStranger("support", key)).body, HasSubstr("client-not-allowed"));
   }
   const std::string batch = R"({"requests":[{"method":"PUT","path":"/accounts/a/enabled"}]})";
   EXPECT_THAT(Send("POST", "/operations:batch", As("acme"), batch).body, HasSubstr("needs the role support"));
@@ -126,7 +134,7 @@ TEST_F(AccessTest, TheDeclaredFieldNamesTheOwner) {
   Open("b", "other");
   Enable("a");
   EXPECT_EQ(Get(operation, As("acme")).status, 200);
-  EXPECT_EQ(Get(operation, As("other")).status, 403);
+  EXPECT_EQ(Get(operation, AsStranger()).status, 403);
   EXPECT_EQ(Get("/accounts/a", As("acme")).status, 200);
   EXPECT_EQ(Get("/accounts/a", As("other")).status, 403);
   EXPECT_EQ(Get("/accounts/none", As("other")).status, 403);
@@ -143,7 +151,8 @@ TEST_F(AccessTest, AnotherClientCannotClaimAnAggregateThatHasLostItsOwner) {
 
 TEST_F(AccessTest, TheRolesHeaderIsReadLikeTheClientHeaders) {
   settings_.edges.admission.read_clients_header = settings_.edges.admission.write_clients_header = "";
-  App app = BasicApp();
+  App app = NewApp();
+  app.Add<Account>().Project<Accounts, Account>();
   Start(app.List<Accounts, v1::AccountState>("/accounts").Needs("audit"));
   EXPECT_EQ(Get("/accounts", {{"x-roles", "audit"}}).status, 401);
   EXPECT_EQ(Get("/accounts", {{"x-caller-identity", "ann"}}).status, 403);

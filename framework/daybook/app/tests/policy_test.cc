@@ -1,4 +1,4 @@
-// Access rules that follow the data, with and without the edition.
+// Access rules that follow the data.
 #include <sstream>
 #include <string>
 #include <string_view>
@@ -96,7 +96,6 @@ App& AddStatement(App& app) {
   return app.Query<Wallets, v1::StatementRequest, v1::Statement>("/statements/{owner}", &ReadEveryRow<Row>);
 }
 
-// As release 0.4.0 could declare it.
 App WithRulesOnRoutes() {
   App app = NewApp();
   app.Add<Wallet>().Add<Payment>().Project<Wallets, Wallet>();
@@ -108,7 +107,7 @@ App WithRulesOnRoutes() {
 
 App WithProtect() {
   // [protect]
-  daybook::App app({.name = "wallets", .about = "Wallets.", .version = "1", .edition = 2027});
+  daybook::App app({.name = "wallets", .about = "Wallets.", .version = "1"});
   app.Add<Wallet>().Protect<Wallet>(Role("staff") || CallerIs("owner"));
   app.Project<Wallets, Wallet>();
   app.Command<Wallet, v1::OpenWallet>(Method::kPut, "/wallets/{id}").Needs("staff");
@@ -132,8 +131,7 @@ class PolicyTest : public OwnedTest {
     return headers;
   }
   // Each of the two wallets has its owner's name.
-  void StartWith(const App& app, int edition) {
-    settings_.edges.edition = edition;
+  void StartWith(const App& app) {
     Start(app);
     for (const std::string name : {"ann", "bob"}) Write("PUT", "/wallets/" + name, R"({"owner":")" + name + "\"}");
   }
@@ -149,7 +147,7 @@ class PolicyTest : public OwnedTest {
 
 TEST_F(PolicyTest, OneRuleCoversEveryUseOfAnAggregate) {
   App app = WithProtect();
-  StartWith(AddStatement(app), 0);
+  StartWith(AddStatement(app));
   for (const std::string wallet : {"ann", "bob", "missing"}) {
     for (const Reply& reply : {Get("/wallets/" + wallet, By("ann")), Get("/wallets/" + wallet + "/history", By("ann")),
                                Send("POST", "/wallets/" + wallet + ":debit", WithKey(By("ann"), "k")), PayFrom(wallet),
@@ -170,7 +168,7 @@ TEST_F(PolicyTest, ARowTypeAndAnOpenRouteCanAdmitMoreCallers) {
   app.Protect<v1::WalletState>(Role("staff") || Role("auditor") || CallerIs("owner"));
   app.Command<Wallet, v1::CloseWallet>(Method::kDelete, "/wallets/{id}").Unprotected().Needs("compliance");
   // [wider]
-  StartWith(AddStatement(app).Unprotected(), 0);
+  StartWith(AddStatement(app).Unprotected());
   EXPECT_EQ(Get("/wallets/bob", By("ann", "auditor")).status, 200);
   EXPECT_EQ(PayFrom("bob", "", "auditor").status, 403);
   EXPECT_THAT(Statement(), ElementsAre("ann", "bob"));
@@ -178,31 +176,24 @@ TEST_F(PolicyTest, ARowTypeAndAnOpenRouteCanAdmitMoreCallers) {
   EXPECT_EQ(Send("DELETE", "/wallets/bob", By("ann", "compliance")).status, 202);
 }
 
-TEST_F(PolicyTest, PartsAndQueriesObeyTheRulesOfRoutesOnlyUnderTheEdition) {
+TEST_F(PolicyTest, PartsAndQueriesObeyTheRulesOfRoutes) {
   App app = WithRulesOnRoutes();
   app.Command<Wallet, v1::Debit>(Method::kPost, "/wallets/{id}:debit").Allow(Own());
   app.View<Wallets, v1::WalletState>("/wallets/{id}").Allow(Own());
   AddStatement(app).Allow(Own());
   app.Query<Wallets, v1::StatementRequest, v1::Statement>("/remote/{owner}", &ReplyWithBobsWallet);
-  for (const int edition : {0, 2027}) {
-    ::testing::internal::CaptureStderr();
-    StartWith(app, edition);
-    const std::string log = ::testing::internal::GetCapturedStderr();
-    for (const char* const exposure : {"of the aggregate wallet", "GET /statements/{owner} can", "GET /operations"}) {
-      EXPECT_EQ(log.find(exposure) != std::string::npos, edition == 0) << log;
-    }
-    EXPECT_EQ(PayFrom("ann").status, 202);
-    EXPECT_EQ(PayFrom("bob").status, edition == 0 ? 202 : 403);
-    EXPECT_EQ(PayFrom("bob", reading_).status, edition == 0 ? 202 : 403);
-    EXPECT_EQ(Statement().size(), edition == 0 ? 2U : 1U);
-    EXPECT_EQ(Get("/remote/ann", By("ann")).status, edition == 0 ? 200 : 403);
-    EXPECT_EQ(Get("/remote/bob", By("bob")).status, 200);
-  }
+  StartWith(app);
+  EXPECT_EQ(PayFrom("ann").status, 202);
+  EXPECT_EQ(PayFrom("bob").status, 403);
+  EXPECT_EQ(PayFrom("bob", reading_).status, 403);
+  EXPECT_THAT(Statement(), ElementsAre("ann"));
+  EXPECT_EQ(Get("/remote/ann", By("ann")).status, 403);
+  EXPECT_EQ(Get("/remote/bob", By("bob")).status, 200);
 }
 
 TEST_F(PolicyTest, AUseThatNoRuleCoversIsRefused) {
   App app = WithRulesOnRoutes();
-  StartWith(AddStatement(app).Allow(Own()), 2027);
+  StartWith(AddStatement(app).Allow(Own()));
   EXPECT_THAT(PayFrom("ann").body, HasSubstr("who may send access_test.v1.Debit"));
   EXPECT_THAT(PayFrom("ann", reading_).body, HasSubstr("who may read the wallet"));
   EXPECT_THAT(Statement(), ElementsAre("ann"));  // by the query's own rule
@@ -212,7 +203,7 @@ TEST_F(PolicyTest, AUseThatNoRuleCoversIsRefused) {
   EXPECT_THAT(Statement("staff"), ElementsAre("ann", "bob"));
 }
 
-TEST_F(PolicyTest, TheEditionNamesEveryForgottenRule) {
+TEST_F(PolicyTest, TheStartNamesEveryForgottenRule) {
   const auto declare = [](bool is_open) {
     App app = WithRulesOnRoutes();
     const auto end = [&](App& route) { return is_open ? &route.Unprotected() : &route; };
@@ -223,9 +214,6 @@ TEST_F(PolicyTest, TheEditionNamesEveryForgottenRule) {
     app.With(subscriptions::ServeWith({.is_unprotected = is_open}));
     return app;
   };
-  EXPECT_EQ(Refusal(declare(false)), "OK");
-  EXPECT_THAT(Refusal(declare(true).Protect<Wallet>(Own())), HasSubstr(".edition = 2027"));
-  settings_.edges.edition = 2027;
   EXPECT_THAT(Refusal(declare(false)),
               AllOf(HasSubstr(":debit admits anyone who names itself in user"), HasSubstr("GET /wallets has no rule"),
                     HasSubstr("history has no rule"), HasSubstr("/remote has no rule"), HasSubstr("GET /events"),
@@ -234,11 +222,10 @@ TEST_F(PolicyTest, TheEditionNamesEveryForgottenRule) {
   EXPECT_THAT(Refusal(WithRulesOnRoutes().Command<Wallet, v1::Debit>(Method::kPost, "/wallets/{id}:debit")),
               HasSubstr(":debit has no rule"));
   EXPECT_THAT(Refusal(WithProtect().Protect<Wallet>(CallerIs("user"))), HasSubstr("no string field user"));
-  EXPECT_THAT(Refusal(App({.name = "a", .edition = 2026})), HasSubstr("no edition 2026"));
 }
 
 TEST_F(PolicyTest, TheMethodOfACommandWithoutARouteIsNotServedAsAView) {
-  StartWith(WithProtect(), 0);
+  StartWith(WithProtect());
   v1::CloseWallet close;
   close.set_id("ann");
   v1::WalletState row;
@@ -254,50 +241,43 @@ TEST_F(PolicyTest, ADeclarationThatWouldMissItsTargetIsRefused) {
               HasSubstr("would open /wallets/{id}:debit too"));
 }
 
-TEST_F(PolicyTest, UnderTheEditionNobodyClaimsAnEmptiedAggregateWithItsHistory) {
-  for (const int edition : {2027, 0}) {
-    App app = BasicApp();
-    app.Add<Wallet>().Command<Wallet, v1::OpenWallet>(Method::kPut, "/wallets/{id}").Allow(Own());
-    StartWith(app, edition);
-    Write("PUT", "/wallets/bob", R"({"owner":"nobody"})");
-    EXPECT_EQ(Send("PUT", "/wallets/new", By("ann"), R"({"owner":"ann"})").status, 202);
-    EXPECT_EQ(Send("PUT", "/wallets/bob", By("ann"), R"({"owner":"ann"})").status, edition == 0 ? 202 : 403);
-    Start(app.OwnedBy("tenant").Shared<Wallet>());
-    Open("a", "north");
-    Open("a", "");
-    EXPECT_EQ(Send("PUT", "/accounts/a", As("south"), R"({"tenant":"south"})").status, edition == 0 ? 202 : 403);
-  }
+TEST_F(PolicyTest, NobodyClaimsAnEmptiedAggregateWithItsHistory) {
+  App app = BasicApp();
+  app.Add<Wallet>().Command<Wallet, v1::OpenWallet>(Method::kPut, "/wallets/{id}").Allow(Own());
+  StartWith(app);
+  Write("PUT", "/wallets/bob", R"({"owner":"nobody"})");
+  EXPECT_EQ(Send("PUT", "/wallets/new", By("ann"), R"({"owner":"ann"})").status, 202);
+  EXPECT_EQ(Send("PUT", "/wallets/bob", By("ann"), R"({"owner":"ann"})").status, 403);
+  Start(app.OwnedBy("tenant").Shared<Wallet>());
+  Open("a", "north");
+  Open("a", "");
+  EXPECT_EQ(Send("PUT", "/accounts/a", As("south"), R"({"tenant":"south"})").status, 403);
 }
 
-TEST_F(PolicyTest, UnderTheEditionAnOutcomeBelongsToItsSender) {
-  for (const int edition : {0, 2027}) {
-    StartWith(WithRulesOnRoutes(), edition);
-    const auto close = [&](const std::string& key) {
-      return Send("POST", "/wallets/ann:close", WithKey(By("ann"), absl::StrCat(key, edition)));
-    };
-    const std::string operation(close("first").Header("Operation-Location"));
-    EXPECT_EQ(close("first").status, edition == 0 ? 403 : 202);
-    EXPECT_EQ(close("second").status, 403);
-    EXPECT_EQ(Get(operation, By("ann")).status, edition == 0 ? 403 : 200);
-    Write("PUT", "/wallets/ann", R"({"owner":"bob"})");
-    EXPECT_EQ(Get(operation, By("bob")).status, edition == 0 ? 200 : 403);
-    EXPECT_EQ(Get(operation, By("cy", "staff")).status, 200);
-  }
+TEST_F(PolicyTest, AnOutcomeBelongsToItsSender) {
+  StartWith(WithRulesOnRoutes());
+  const auto close = [&](const std::string& key) {
+    return Send("POST", "/wallets/ann:close", WithKey(By("ann"), key));
+  };
+  const std::string operation(close("first").Header("Operation-Location"));
+  EXPECT_EQ(close("first").status, 202);
+  EXPECT_EQ(close("second").status, 403);
+  EXPECT_EQ(Get(operation, By("ann")).status, 200);
+  Write("PUT", "/wallets/ann", R"({"owner":"bob"})");
+  EXPECT_EQ(Get(operation, By("bob")).status, 403);
+  EXPECT_EQ(Get(operation, By("cy", "staff")).status, 200);
 }
 
 TEST_F(PolicyTest, AKeyThatASenderReusesForAnotherClientIsNamedAsTheCause) {
-  settings_.edges.edition = 2027;
   Start(BasicApp().OwnedBy("tenant").Command<Account, v1::Open>(Method::kPost, "/accounts"));
   EXPECT_EQ(Send("POST", "/accounts", WithKey(As("north"), "k"), R"({"tenant":"north"})").status, 202);
   EXPECT_EQ(Send("POST", "/accounts", WithKey(As("south"), "k"), R"({"tenant":"south"})").status, 422);
 }
 
-TEST(PolicyUpgradeTest, WhatAnEarlierReleaseOmitsGrantsNothing) {
+TEST(PolicyUpgradeTest, AStoredOutcomeWithoutASenderFollowsTheState) {
   const internal::AccessRules access(WithProtect().parts());
   v1::WalletState state;
   state.set_owner("ann");
-  EXPECT_TRUE(absl::IsUnavailable(
-      access.CheckUse({.writes_all = true, .are_roles_unknown = true}, {"wallet", state, nullptr})));
   const runtime::CommandOutcome without_sender = {.stream = {"wallet", "w"}};
   const auto load = [&]() -> absl::StatusOr<std::unique_ptr<internal::Message>> {
     return std::make_unique<v1::WalletState>(state);

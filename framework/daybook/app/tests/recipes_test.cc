@@ -177,9 +177,14 @@ TEST_F(RecipesTest, ARenameFreesTheOldNameAndTakesTheNewOne) {
   EXPECT_EQ(refusal("2", Text<v1::Rename>("name: 'eve'")), "NAME_TAKEN");
 }
 
+TEST(RecipeDeclarationTest, AClientIdWithoutOwnedByLeavesNoDefaultForTimers) {
+  EXPECT_THAT((RecipesApp().Outbox<Withdrawals, Course>().Open({}).status().ToString()),
+              HasSubstr("Add OwnedBy(\"client_id\") to hold them to one client, or AcrossOwners()"));
+}
+
 TEST_F(RecipesTest, ACancellationReachesEveryStudent) {
   constexpr int kStudents = 1500;  // more than an outbox sends at once
-  const auto engine = RecipesApp().Outbox<Withdrawals, Course>().Open({.partitions = 3}).value();
+  const auto engine = RecipesApp().Outbox<Withdrawals, Course>().AcrossOwners().Open({.partitions = 3}).value();
   auto& students = engine->executor<Student>();
   ASSERT_TRUE(engine->executor<Course>().ExecuteAndWait("north.art", Text<v1::Offer>("seats: 2000"), {}).ok());
   for (int i = 0; i < kStudents; ++i) {

@@ -154,14 +154,15 @@ class TicksTest : public ::testing::Test {
   };
 
   // Stops the previous run, and starts the app after an outage. Returns the error's message, or "".
-  std::string Start(const App& app, absl::Duration outage = {}) {
+  std::string Start(App& app, absl::Duration outage = {}) {
     running_.reset();
     clock_.Advance(outage);
-    auto started = app.CopyAs(app.info()).With(std::make_unique<Probe>(*this)).Start(settings_);
+    auto started = app.With(std::make_unique<Probe>(*this)).Start(settings_);
     if (!started.ok()) return std::string(started.status().message());
     running_ = *std::move(started);
     return "";
   }
+  std::string Start(App&& app, absl::Duration outage = {}) { return Start(app, outage); }
 
   // Waits for `count` ticks, checks that they form a chain, and returns the due times of all as HH:MM.
   std::vector<std::string> AwaitTicks(std::string_view name, std::size_t count) {
@@ -199,7 +200,7 @@ class TicksTest : public ::testing::Test {
 TEST_F(TicksTest, AProcessManagerClosesEachDayOfAYearOnceAndInOrder) {
   settings_.partitions = 4;
   settings_.edges.open_access = true;
-  ASSERT_EQ(Start(ScheduledBooks().OwnedBy("client_id")), "");
+  ASSERT_EQ(Start(ScheduledBooks().AcrossOwners().OwnedBy("client_id")), "");
   for (std::size_t days = 73; days <= 365; days += 73) {
     clock_.Advance(absl::Hours(24 * 73));
     ASSERT_EQ(AwaitTicks("end-of-day", days).size(), days);

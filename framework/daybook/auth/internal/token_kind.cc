@@ -51,7 +51,6 @@ absl::Status RefuseRefreshOrLogoutToken(const boost::json::object& claims) {
 }
 
 absl::Status CheckTokenKind(const boost::json::object& header, const boost::json::object& claims, const Trust& trust) {
-  if (!trust.checks_kind) return absl::OkStatus();
   const std::string media_type = header.contains("typ") ? absl::AsciiStrToLower(TextOf(header, "typ")) : "jwt";
   const std::string type(absl::StripPrefix(media_type, "application/"));
   if (type == "at+jwt") return absl::OkStatus();
@@ -69,7 +68,7 @@ absl::Status CheckTokenKind(const boost::json::object& header, const boost::json
 
 absl::StatusOr<std::string> BoundThumbprint(const boost::json::object& claims, const Trust& trust) {
   const boost::json::value* const binding = claims.if_contains("cnf");
-  if (binding == nullptr || binding->is_null() || !trust.checks_kind || trust.AlsoAccepts(kUncheckedBinding)) return "";
+  if (binding == nullptr || binding->is_null() || trust.AlsoAccepts(kUncheckedBinding)) return "";
   if (binding->is_object() && binding->get_object().size() == 1) {
     std::string thumbprint = FromBase64Url(TextOf(binding->get_object(), "x5t#S256"));
     if (!thumbprint.empty()) return thumbprint;

@@ -12,7 +12,6 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "daybook/app/internal/edition.h"
 #include "daybook/auth/internal/json_members.h"
 #include "daybook/auth/internal/provider_client.h"
 #include "daybook/auth/internal/strict_json.h"
@@ -130,8 +129,7 @@ absl::Status CheckTrust(const Trust& trust) {
         "{tenantid} in --oidc_issuer and --oidc_tenants need each other. List the ids of the tenants that you trust");
   }
   // Where a client's id stands for the audience, the console's must be one, and the kind of token tells them apart.
-  const bool may_be_audience =
-      trust.AlsoAccepts(kIdToken) || (trust.checks_kind && !options.audience_fallback_claim.empty());
+  const bool may_be_audience = trust.AlsoAccepts(kIdToken) || !options.audience_fallback_claim.empty();
   if (!options.console_client.empty() && trust.HasAudience(options.console_client) && !may_be_audience) {
     return absl::InvalidArgumentError(
         "--oidc_console_client must differ from --oidc_audience, or the console's ID tokens would pass as access "
@@ -213,14 +211,14 @@ absl::StatusOr<std::vector<Trust>> ParseExtraIssuers(const std::string& text, co
   return trusts;
 }
 
-absl::StatusOr<std::vector<Trust>> ReadTrusts(const OidcOptions& options, int edition) {
+absl::StatusOr<std::vector<Trust>> ReadTrusts(const OidcOptions& options) {
   std::vector<Trust> trusts;
   if (!options.extra_issuers_file.empty()) {
     const absl::StatusOr<std::string> text = daybook::internal::ReadTextFile(options.extra_issuers_file);
     if (!text.ok()) return Annotate(text.status(), kExtraIssuersFlag);
     DAYBOOK_ASSIGN_OR_RETURN(trusts, ParseExtraIssuers(*text, options));
   }
-  Trust main = {.options = options, .checks_kind = app::internal::HasStrictAccess(edition)};
+  Trust main = {.options = options};
   for (const Trust& extra : trusts) main.reserved_names.push_back(extra.name);
   trusts.insert(trusts.begin(), std::move(main));
   std::set<std::string> issuers;

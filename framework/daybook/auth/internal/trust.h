@@ -49,7 +49,6 @@ struct Trust {
   std::string name = {};                         // "" for the main issuer
   std::vector<std::string> reserved_names = {};  // for the main issuer: the names of the others
   std::map<std::string, Grant> grants = {};      // by subject
-  bool checks_kind = true;                       // of each token, including its binding
   bool allows_no_clients = false;                // its entry has "allowed_clients": []
 };
 
@@ -59,7 +58,7 @@ absl::Status NameKeys(const absl::Status& error, const std::string& prefix = "")
 std::string DiscoveryUrl(const OidcOptions& options);
 
 // Returns the main issuer, followed by the extra ones. The error names the wrong setting.
-absl::StatusOr<std::vector<Trust>> ReadTrusts(const OidcOptions& options, int edition);
+absl::StatusOr<std::vector<Trust>> ReadTrusts(const OidcOptions& options);
 
 // Parses the text of --oidc_extra_issuers_file, without checking the values.
 absl::StatusOr<std::vector<Trust>> ParseExtraIssuers(const std::string& text, const OidcOptions& main);

@@ -45,7 +45,6 @@ std::string DescribeGrant(const Grant& grant) {
 }
 
 std::string DescribeKinds(const Trust& trust) {
-  if (!trust.checks_kind) return "every kind, including ID tokens; bindings are not checked";
   const std::vector<std::string>& others = trust.options.also_accept;
   return others.empty() ? "only access tokens" : "access tokens, and also " + absl::StrJoin(others, ", ");
 }

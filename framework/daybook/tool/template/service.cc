@@ -9,8 +9,7 @@ namespace my_service {
 
 daybook::App MakeService() {
   using daybook::http::Method;
-  daybook::AppInfo info = {
-      .name = "my-service", .about = "Items that are created and closed.", .version = "0.1.0", .edition = 2027};
+  daybook::AppInfo info = {.name = "my-service", .about = "Items that are created and closed.", .version = "0.1.0"};
   info.default_settings["http_threads"] = "0";  // half of the cores
   daybook::App app(info);
   app.Add<Item>({.snapshots = daybook::runtime::SnapshotPolicy::Recommended()});

@@ -96,7 +96,7 @@ struct ProjectTotals {
 // [totals]
 
 inline daybook::App MakeService() {
-  daybook::App app({.name = "timesheet", .about = "Hours worked.", .version = "1", .edition = 2027});
+  daybook::App app({.name = "timesheet", .about = "Hours worked.", .version = "1"});
   app.Add<TimeEntry>();
   app.Project<TimeEntries, TimeEntry>().View<TimeEntries, v1::TimeEntryState>("/entries/{id}").Needs("staff");
   app.Project<ProjectTotals, TimeEntry>().View<ProjectTotals, v1::ProjectTotal>("/projects/{project}").Needs("staff");

@@ -107,7 +107,7 @@ struct Periods : daybook::projection::States<Period> {
 };
 
 inline daybook::App MakeService() {
-  daybook::App app({.name = "books", .about = "Accounts by period.", .version = "1", .edition = 2027});
+  daybook::App app({.name = "books", .about = "Accounts by period.", .version = "1"});
   app.OwnedBy("client_id");
   app.Add<Period>();
   app.Project<Periods, Period>().View<Periods, v1::PeriodState>("/periods/{id}");

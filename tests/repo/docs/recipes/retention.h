@@ -170,7 +170,7 @@ struct Contacts : daybook::projection::States<Contact> {
 };
 
 inline daybook::App MakeService(std::unique_ptr<daybook::app::Extension> sweep = daybook::erasure::Sweep()) {
-  daybook::App app({.name = "clients", .about = "Clients and their contacts.", .version = "1", .edition = 2027});
+  daybook::App app({.name = "clients", .about = "Clients and their contacts.", .version = "1"});
   app.OwnedBy("client_id");
   app.Add<Client>().Add<Contact>();
   // [outbox]

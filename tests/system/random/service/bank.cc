@@ -210,8 +210,7 @@ void AddEffects(daybook::App& app) {
 
 template <class W>
 int Main(int argc, char** argv) {
-  daybook::App app(
-      {.name = "bank", .about = "Wallets, for the random test.", .version = "1", .edition = Has("protect") ? 2027 : 0});
+  daybook::App app({.name = "bank", .about = "Wallets, for the random test.", .version = "1"});
   using daybook::runtime::SnapshotPolicy;
   const SnapshotPolicy often = SnapshotPolicy::EveryEvents(3).Or(SnapshotPolicy::WhenQuiet(1));
   app.Add<W>({.snapshots = Has("tight_limits") ? often : SnapshotPolicy::Recommended()});

@@ -11,7 +11,6 @@
 #include "absl/strings/str_join.h"
 #include "daybook/app/internal/access/exposures.h"
 #include "daybook/app/internal/access/query_condition.h"
-#include "daybook/app/internal/edition.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app::internal {
@@ -115,9 +114,7 @@ AccessTable TableOfRoutes(const ServiceParts& parts, const std::vector<std::shar
   for (const QueryPart& query : parts.queries) AddQueryRoute(parts, query, admission, table);
   if (!parts.commands.empty()) {
     table.emplace_back("POST /operations:batch", "as for each of its commands");
-    table.emplace_back("GET /operations/{id}", HasStrictAccess(parts.edition)
-                                                   ? "the sender, or an unrestricted caller"
-                                                   : "the aggregate's client; and the Allow of any of its commands");
+    table.emplace_back("GET /operations/{id}", "the sender, or an unrestricted caller");
   }
   if (parts.DeclaresRoutes()) table.emplace_back("GET /openapi.json", "every caller");
   for (const Requirements& required : SubscriptionsOf(extensions)) {
@@ -130,7 +127,7 @@ AccessTable TableOfRoutes(const ServiceParts& parts, const std::vector<std::shar
 AccessTable TableOfParts(const ServiceParts& parts) {
   AccessTable table;
   for (const AggregatePart& aggregate : parts.aggregates) {
-    if (!aggregate.is_used_by_others || !HasStrictAccess(parts.edition)) continue;
+    if (!aggregate.is_used_by_others) continue;
     table.emplace_back("Read " + aggregate.category, WhoMayByAny(ReadersOf(parts, aggregate)));
     const bool needs_rule = ProtectionOf(parts, aggregate.category).writes;
     for (const Message* const command : aggregate.commands) {
@@ -190,8 +187,7 @@ absl::Status PrintAccess(const ServiceParts& parts, const std::vector<std::share
                          const Settings& settings, std::ostream& out) {
   DAYBOOK_RETURN_IF_ERROR(parts.mistake);
   const EdgeSettings& edges = settings.edges;
-  out << (parts.edition == 0 ? "No edition" : absl::StrCat("Edition ", parts.edition)) << ". "
-      << SourceOfRights(edges.admission) << '\n';
+  out << SourceOfRights(edges.admission) << '\n';
   PrintAccessTable("Routes and their gRPC methods allow:", TableOfRoutes(parts, extensions, edges.admission), out);
   PrintAccessTable("Decisions that act as the caller allow, within its clients:", TableOfParts(parts), out);
   PrintAccessTable("Process managers and timers may change:", TableOfProcesses(parts), out);
@@ -204,9 +200,8 @@ absl::Status PrintAccess(const ServiceParts& parts, const std::vector<std::share
     PrintAccessTable("The admin address allows:", TableOfOperators(edges.admin_roles), out);
   const std::vector<Requirements> subscriptions =
       edges.open_access ? std::vector<Requirements>() : SubscriptionsOf(extensions);
-  const auto [undeclared, unchecked] = ExposuresOf(parts, subscriptions);
-  if (!undeclared.empty()) out << "\nEdition 2027 refuses to start:\n  " << absl::StrJoin(undeclared, "\n  ") << '\n';
-  if (!unchecked.empty()) out << "\nEdition 2027 closes these gaps:\n  " << absl::StrJoin(unchecked, "\n  ") << '\n';
+  const Exposures exposures = ExposuresOf(parts, subscriptions);
+  if (!exposures.empty()) out << "\nThe service refuses to start:\n  " << absl::StrJoin(exposures, "\n  ") << '\n';
   return CheckExposures(parts, subscriptions);
 }
 

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/access/policy.h"
-#include "daybook/app/internal/edition.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app::internal {
@@ -40,8 +39,7 @@ absl::Status CheckAnyAdmits(const std::vector<Requirements>& alternatives, const
 
 }  // namespace
 
-AccessRules::AccessRules(const ServiceParts& parts)
-    : is_strict_(HasStrictAccess(parts.edition)), unknown_{internal::OwnerRuleOf(parts, "")} {
+AccessRules::AccessRules(const ServiceParts& parts) : unknown_{internal::OwnerRuleOf(parts, "")} {
   for (const AggregatePart& aggregate : parts.aggregates) {
     AggregateRules& own = aggregates_[aggregate.category];
     own.owner = internal::OwnerRuleOf(parts, aggregate.category);
@@ -49,7 +47,7 @@ AccessRules::AccessRules(const ServiceParts& parts)
       own.commands[command->GetDescriptor()] = internal::RequirementsOf(parts, aggregate.category, *command);
     }
     own.readers = ReadersOf(parts, aggregate);
-    own.writes_need_rule = is_strict_ && ProtectionOf(parts, aggregate.category).writes;
+    own.writes_need_rule = ProtectionOf(parts, aggregate.category).writes;
   }
 }
 
@@ -87,23 +85,16 @@ absl::StatusOr<StateGuard> AccessRules::GuardOf(const Caller& caller, std::strin
 
 absl::Status AccessRules::CheckUse(const runtime::CallerRights& rights,
                                    const runtime::internal::AggregateUse& use) const {
-  if (use.is_lead && !(is_strict_ && IsEmptied(use))) return absl::OkStatus();
-  Caller caller = CallerWith(rights);
-  if (!is_strict_) caller.roles = RoleSet::All();
-  absl::Status verdict = CheckUseBy(caller, use);
-  const bool may_have_more = rights.is_unknown || (rights.are_roles_unknown && is_strict_);
-  if (verdict.ok()) return verdict;
-  if (!may_have_more)
-    return use.is_lead ? verdict : Annotate(verdict, "The command uses the aggregate " + std::string(use.category));
-  return absl::UnavailableError(
-      "An instance of an earlier release has forwarded this command without the caller's rights. Try again after its "
-      "upgrade.");
+  if (use.is_lead && !IsEmptied(use)) return absl::OkStatus();
+  absl::Status verdict = CheckUseBy(CallerWith(rights), use);
+  if (verdict.ok() || use.is_lead) return verdict;
+  return Annotate(verdict, "The command uses the aggregate " + std::string(use.category));
 }
 
 absl::Status AccessRules::CheckUseBy(const Caller& caller, const runtime::internal::AggregateUse& use) const {
   if (use.command != nullptr) {
     DAYBOOK_ASSIGN_OR_RETURN(const Condition condition, BindCommand(caller, use.category, *use.command));
-    if (is_strict_ && IsEmptied(use)) DAYBOOK_RETURN_IF_ERROR(condition.CheckEmptied(use.key, use.state));
+    if (IsEmptied(use)) DAYBOOK_RETURN_IF_ERROR(condition.CheckEmptied(use.key, use.state));
     if (use.is_lead) return absl::OkStatus();
     const StateGuard guard = condition.GuardOf(use.key, *use.command);
     return guard ? guard(use.state) : absl::OkStatus();
@@ -121,8 +112,7 @@ bool AccessRules::RestrictsOutcomes(const Caller& caller) const {
   if (caller.roles.IsAll()) return false;
   for (const auto& [category, own] : aggregates_) {
     for (const auto& [type, required] : own.commands) {
-      const Requirements counted = is_strict_ ? required : Requirements{.rules = required.rules};
-      const absl::StatusOr<Condition> condition = Condition::Bind(counted, caller);
+      const absl::StatusOr<Condition> condition = Condition::Bind(required, caller);
       if (!condition.ok() || !condition->unmet().empty()) return true;
     }
   }
@@ -131,7 +121,7 @@ bool AccessRules::RestrictsOutcomes(const Caller& caller) const {
 
 absl::Status AccessRules::CheckOutcome(const Caller& caller, const runtime::CommandOutcome& outcome,
                                        absl::FunctionRef<absl::StatusOr<std::unique_ptr<Message>>()> load) const {
-  if (is_strict_ && !outcome.sender.empty()) return outcome.sender == caller.name ? absl::OkStatus() : Denied();
+  if (!outcome.sender.empty()) return outcome.sender == caller.name ? absl::OkStatus() : Denied();
   // The process that stored the outcome may have aggregates that this one lacks.
   if (!aggregates_.contains(outcome.stream.category())) return Denied();
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Message> state, load());

@@ -22,7 +22,6 @@ class AccessRules {
  public:
   explicit AccessRules(const ServiceParts& parts);
 
-  bool is_strict() const { return is_strict_; }
   const Requirements& OwnerRuleOf(std::string_view category) const { return Of(category).owner; }
   const Requirements& RequirementsOf(std::string_view category, const Message& command) const;
 
@@ -30,7 +29,7 @@ class AccessRules {
   absl::StatusOr<StateGuard> GuardOf(const Caller& caller, std::string_view category, std::string_view key,
                                      const Message& command) const;
 
-  // Checks Context::Read or Context::Try. kUnavailable: an earlier release has not forwarded the caller's rights.
+  // Checks Context::Read or Context::Try. Fails with kPermissionDenied.
   absl::Status CheckUse(const runtime::CallerRights& rights, const runtime::internal::AggregateUse& use) const;
 
   // Returns whether any outcome is hidden from this caller, who then must not learn which ones exist.
@@ -51,7 +50,6 @@ class AccessRules {
   absl::StatusOr<Condition> BindCommand(const Caller& caller, std::string_view category, const Message& command) const;
   absl::Status CheckUseBy(const Caller& caller, const runtime::internal::AggregateUse& use) const;
 
-  const bool is_strict_;
   const AggregateRules unknown_;  // for a category that the service lacks
   std::map<std::string, AggregateRules, std::less<>> aggregates_;
 };

@@ -60,12 +60,6 @@ absl::Status CheckRule(const std::string& call, const rules::CallerRule& rule, R
   return absl::OkStatus();
 }
 
-absl::Status DeclareReach(ProcessReach::Declared declared, ProcessReach& reach) {
-  const ProcessReach::Declared earlier = std::exchange(reach.declared, declared);
-  if (earlier == ProcessReach::Declared::kNothing || earlier == declared) return absl::OkStatus();
-  return absl::InvalidArgumentError(reach.category + " has both HeldToOwner and AcrossOwners. Remove one");
-}
-
 }  // namespace
 }  // namespace app::internal
 
@@ -101,7 +95,6 @@ App& App::Allow(const rules::CallerRule& rule) {
     parts_.mistake.Update(absl::InvalidArgumentError("App::Allow must follow the route that it restricts"));
   }
   parts_.has_caller_rules = true;
-  parts_.restricts_reads_by_caller |= parts_.last_route != app::internal::ServiceParts::Route::kCommand;
   return *this;
 }
 
@@ -135,18 +128,13 @@ App& App::Shared() {
   return *this;
 }
 
-App& App::HeldToOwner() {
-  if (parts_.reaches.empty()) parts_.reaches.emplace_back();  // the engine refuses it, like any that is no saga
-  parts_.mistake.Update(
-      app::internal::DeclareReach(app::internal::ProcessReach::Declared::kHeldToOwner, parts_.reaches.back()));
-  return *this;
-}
-
 App& App::AcrossOwners() {
-  parts_.mistake.Update(
-      parts_.reaches.empty()
-          ? absl::InvalidArgumentError("App::AcrossOwners must follow a Process, a ProcessIf or an Outbox")
-          : app::internal::DeclareReach(app::internal::ProcessReach::Declared::kAcrossOwners, parts_.reaches.back()));
+  if (parts_.reaches.empty()) {
+    parts_.mistake.Update(
+        absl::InvalidArgumentError("App::AcrossOwners must follow a Process, a ProcessIf or an Outbox"));
+  } else {
+    parts_.reaches.back().is_across_owners = true;
+  }
   return *this;
 }
 

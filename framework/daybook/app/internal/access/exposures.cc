@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/app/internal/access/policy.h"
-#include "daybook/app/internal/edition.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
@@ -35,14 +34,12 @@ std::string SelfAssertedField(const Requirements& required, const Message& state
 
 void AddExposuresOfAggregate(const ServiceParts& parts, const AggregatePart& aggregate, Exposures& found) {
   const Protection protection = ProtectionOf(parts, aggregate.category);
-  bool has_rules = protection.reads;
   for (const CommandPart& route : parts.commands) {
     if (route.category != aggregate.category) continue;
     const Requirements required = RequirementsOf(parts, route.category, *route.type);
-    has_rules |= !required.empty();
-    if (protection.writes && LacksRule(required)) found.undeclared.push_back(WithoutRule(NameOfRoute(route)));
+    if (protection.writes && LacksRule(required)) found.push_back(WithoutRule(NameOfRoute(route)));
     if (const std::string field = SelfAssertedField(required, *aggregate.fold.empty); !field.empty()) {
-      found.undeclared.push_back(absl::StrCat(
+      found.push_back(absl::StrCat(
           NameOfRoute(route), " admits anyone who names itself in ", field,
           ", because the state has no such field. Correct CallerIs, or declare the route open with Unprotected()"));
     }
@@ -50,14 +47,7 @@ void AddExposuresOfAggregate(const ServiceParts& parts, const AggregatePart& agg
   for (const HistoryPart& route : parts.histories) {
     if (route.category != aggregate.category) continue;
     const Requirements required = RequirementsOf(parts, route);
-    if (protection.reads && LacksRule(required)) found.undeclared.push_back(WithoutRule("GET " + route.path));
-    if (required.is_owner_declared || !required.rules.empty()) {
-      found.unchecked.push_back("GET " + route.path + " shows earlier events to whoever claims an emptied aggregate");
-    }
-  }
-  if (has_rules && aggregate.is_used_by_others) {
-    found.unchecked.push_back("Context::Read and Try ignore the Needs and Allow of the aggregate " +
-                              aggregate.category);
+    if (protection.reads && LacksRule(required)) found.push_back(WithoutRule("GET " + route.path));
   }
 }
 
@@ -68,26 +58,19 @@ void AddExposuresOfQuery(const ServiceParts& parts, const QueryPart& query, Expo
   // Without a RowMessage, only a request shows which types the handler reads.
   const bool rows_decide =
       query.read && !rows.empty() && (query.rows.empty() || std::ranges::any_of(query.rows, has_rule));
-  if (!rows_decide && RequirementsOf(parts, query).empty()) {
-    found.undeclared.push_back(WithoutRule("GET " + query.path));
-  } else {
-    found.unchecked.push_back("GET " + query.path + " can return rows that Needs and Allow hide from its caller");
-  }
+  if (!rows_decide && RequirementsOf(parts, query).empty()) found.push_back(WithoutRule("GET " + query.path));
 }
 
 void AddExposuresOfProcess(const ServiceParts& parts, const ProcessReach& process, Exposures& found) {
-  if (process.declared != ProcessReach::Declared::kNothing) return;
+  if (process.is_across_owners) return;
   const std::string exposure = absl::StrCat(process.is_outbox ? "the timers of " : "the commands of ", process.category,
                                             " may change any client's aggregates");
-  const bool can_be_held = CheckCanBeHeld(parts, process).ok();
-  if (parts.owner_field.empty()) {
+  const bool can_be_held = CanBeHeld(parts, process);
+  if (parts.owner_field.empty() && can_be_held && !TriggersOf(parts, process).empty()) {
     // A client_id may be no tenant at all, and holding the process would then fail its commands.
-    if (can_be_held) found.undeclared.push_back(exposure + ". Add HeldToOwner() or AcrossOwners()");
-  } else if (can_be_held) {
-    found.unchecked.push_back(exposure);
-  } else {
-    found.undeclared.push_back(exposure +
-                               ", and cannot be held to one client. Check their keys, and add AcrossOwners()");
+    found.push_back(exposure + ". Add OwnedBy(\"client_id\") to hold them to one client, or AcrossOwners()");
+  } else if (!parts.owner_field.empty() && !can_be_held) {
+    found.push_back(exposure + ", and cannot be held to one client. Check their keys, and add AcrossOwners()");
   }
 }
 
@@ -160,42 +143,26 @@ Exposures ExposuresOf(const ServiceParts& parts, const std::vector<Requirements>
   for (const AggregatePart& aggregate : parts.aggregates) AddExposuresOfAggregate(parts, aggregate, found);
   for (const ViewPart& view : parts.views) {
     if (LacksRule(RequirementsOf(parts, view)) && IsModelProtected(parts, view.model)) {
-      found.undeclared.push_back(WithoutRule("GET " + view.path));
+      found.push_back(WithoutRule("GET " + view.path));
     }
   }
   for (const QueryPart& query : parts.queries) AddExposuresOfQuery(parts, query, found);
   for (const ProcessReach& process : parts.reaches) AddExposuresOfProcess(parts, process, found);
   if (std::ranges::any_of(subscriptions, LacksRule) && RestrictsAnyRead(parts)) {
-    found.undeclared.emplace_back(
+    found.emplace_back(
         "GET /events gives protected data to subscribers without a role. Use subscriptions::ServeWith, and set .roles "
         "or .is_unprotected");
   }
-  if (!parts.commands.empty() && (!parts.owner_field.empty() || RestrictsAnyRead(parts))) {
-    found.unchecked.emplace_back("GET /operations/{id} can show an outcome to callers who did not send its command");
-  }
-  if (HasStrictAccess(parts.edition)) found.unchecked.clear();
   return found;
 }
 
 absl::Status CheckExposures(const ServiceParts& parts, const std::vector<Requirements>& subscriptions) {
-  if (!IsEdition(parts.edition)) {
-    return absl::InvalidArgumentError(absl::StrCat("this release has no edition ", parts.edition, ". Use 2027"));
-  }
-  if (HasStrictAccess(parts.edition)) {
-    for (const ViewPart& view : parts.views) DAYBOOK_RETURN_IF_ERROR(CheckInheritedFields(parts, view));
-    for (const ProtectionPart& one : parts.protections) DAYBOOK_RETURN_IF_ERROR(CheckIsRowType(parts, one.type));
-    DAYBOOK_RETURN_IF_ERROR(CheckOpenTogether(parts));
-    const std::vector<std::string> undeclared = ExposuresOf(parts, subscriptions).undeclared;
-    if (undeclared.empty()) return absl::OkStatus();
-    return absl::InvalidArgumentError("the access rules are incomplete: " + absl::StrJoin(undeclared, "; "));
-  }
-  if (!parts.protections.empty()) {
-    return absl::InvalidArgumentError("App::Protect needs an edition. Add .edition = 2027 to the App's options");
-  }
-  if (!parts.restricts_reads_by_caller || std::ranges::none_of(subscriptions, LacksRule)) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      "subscribers would get the data that App::Allow restricts. Require a role of them, as in "
-      "subscriptions::ServeWith({.roles = {\"staff\"}})");
+  for (const ViewPart& view : parts.views) DAYBOOK_RETURN_IF_ERROR(CheckInheritedFields(parts, view));
+  for (const ProtectionPart& one : parts.protections) DAYBOOK_RETURN_IF_ERROR(CheckIsRowType(parts, one.type));
+  DAYBOOK_RETURN_IF_ERROR(CheckOpenTogether(parts));
+  const Exposures exposures = ExposuresOf(parts, subscriptions);
+  if (exposures.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError("the access rules are incomplete: " + absl::StrJoin(exposures, "; "));
 }
 
 }  // namespace daybook::app::internal

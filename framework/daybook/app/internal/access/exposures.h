@@ -24,13 +24,11 @@ class ServesLog {
 // Returns the requirements of each enabled ServesLog.
 std::vector<Requirements> SubscriptionsOf(const std::vector<std::shared_ptr<Extension>>& extensions);
 
-struct Exposures {
-  std::vector<std::string> undeclared;  // under the edition, they refuse the start
-  std::vector<std::string> unchecked;   // the edition closes them itself, so it has none
-};
+// Each names a way around the rules, and the declaration that it needs.
+using Exposures = std::vector<std::string>;
 Exposures ExposuresOf(const ServiceParts& parts, const std::vector<Requirements>& subscriptions);
 
-// kInvalidArgument lists the declarations that the edition needs.
+// kInvalidArgument lists the missing declarations, or names a wrong one.
 absl::Status CheckExposures(const ServiceParts& parts, const std::vector<Requirements>& subscriptions);
 
 // Returns a name such as "POST /wallets/{id}:debit".

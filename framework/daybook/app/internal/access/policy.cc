@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "daybook/app/internal/api/path_template.h"
-#include "daybook/app/internal/edition.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -207,24 +205,16 @@ std::vector<const AggregatePart*> TriggersOf(const ServiceParts& parts, const Pr
   return triggers;
 }
 
-absl::Status CheckCanBeHeld(const ServiceParts& parts, const ProcessReach& process) {
-  if (!process.saga && !process.is_outbox) {
-    return absl::InvalidArgumentError("App::HeldToOwner must follow the Process or ProcessIf of a Saga, or an Outbox");
-  }
-  for (const AggregatePart* const trigger : TriggersOf(parts, process)) {
+bool CanBeHeld(const ServiceParts& parts, const ProcessReach& process) {
+  const auto has_owner = [&](const AggregatePart* trigger) {
     const std::string field = OwnerRuleOf(parts, trigger->category).owner_field;
-    if (OwnerFieldOf(*trigger->fold.empty->GetDescriptor(), field) != nullptr) continue;
-    return absl::InvalidArgumentError(absl::StrCat(
-        "App::HeldToOwner: the aggregate ", trigger->category, " starts the ", process.saga ? "saga " : "timers of ",
-        process.category, ", but it is shared or has no owner field. Give it an owner, or remove HeldToOwner"));
-  }
-  return absl::OkStatus();
+    return OwnerFieldOf(*trigger->fold.empty->GetDescriptor(), field) != nullptr;
+  };
+  return (process.saga || process.is_outbox) && std::ranges::all_of(TriggersOf(parts, process), has_owner);
 }
 
 bool IsHeld(const ServiceParts& parts, const ProcessReach& process) {
-  using Declared = ProcessReach::Declared;
-  if (process.declared != Declared::kNothing) return process.declared == Declared::kHeldToOwner;
-  return HasStrictAccess(parts.edition) && !parts.owner_field.empty() && CheckCanBeHeld(parts, process).ok();
+  return !process.is_across_owners && !parts.owner_field.empty() && CanBeHeld(parts, process);
 }
 
 }  // namespace daybook::app::internal

@@ -42,9 +42,9 @@ bool RestrictsAnyRead(const ServiceParts& parts);
 
 // Returns the aggregates whose events start a saga, or schedule an outbox's timers.
 std::vector<const AggregatePart*> TriggersOf(const ServiceParts& parts, const ProcessReach& process);
-// kInvalidArgument: it is neither a saga nor an outbox, or a trigger cannot have an owner.
-absl::Status CheckCanBeHeld(const ServiceParts& parts, const ProcessReach& process);
-// Returns whether it stays with its trigger's client, by declaration or by the edition.
+// Returns whether it is a saga or an outbox whose triggers all have an owner field.
+bool CanBeHeld(const ServiceParts& parts, const ProcessReach& process);
+// Returns whether it stays with its trigger's client.
 bool IsHeld(const ServiceParts& parts, const ProcessReach& process);
 
 }  // namespace daybook::app::internal

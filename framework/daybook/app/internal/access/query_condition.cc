@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/edition.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 
@@ -13,7 +12,6 @@ namespace daybook::app::internal {
 
 QueryRules QueryRules::Of(const ServiceParts& parts, const QueryPart& query) {
   QueryRules found = {.request = RequirementsOf(parts, query), .is_asynchronous = !query.read};
-  if (!HasStrictAccess(parts.edition)) return found;
   found.rows = RowRulesOf(parts, query);
   found.rows_need_rule = !query.is_unprotected && IsModelProtected(parts, query.model);
   return found;

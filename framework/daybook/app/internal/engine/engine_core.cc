@@ -51,7 +51,7 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   processes_ = std::make_unique<process::ProcessRunner>(*partition_, router_, *models_, processes);
   for (const AggregatePart& one : parts.aggregates) processes_->UpcastWith(one.category, one.upcasters);
   for (const auto& add : parts.processes) DAYBOOK_RETURN_IF_ERROR(add(*processes_));
-  DAYBOOK_RETURN_IF_ERROR(HoldProcesses(parts, engine));
+  HoldProcesses(parts, engine);
   RegisterReaders(engine);
   DAYBOOK_RETURN_IF_ERROR(backend_->Prepare(parts, options));
   if (options.prepare_erasure) DAYBOOK_RETURN_IF_ERROR(options.prepare_erasure(engine));

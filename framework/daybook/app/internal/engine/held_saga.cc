@@ -39,7 +39,9 @@ absl::StatusOr<runtime::CommandOutcome> EarlierOutcomeOrRefusal(Engine& engine, 
   if (earlier.ok()) return earlier;
   if (!absl::IsNotFound(earlier.status())) return HeldCommandWaits(earlier.status());
   Log(LogLevel::kWarning,
-      "the command of a saga or timer is rejected, because its aggregate does not belong to the trigger's client",
+      "the command of a saga or timer is rejected, because its aggregate does not belong to the trigger's client. If "
+      "it "
+      "must reach other clients, declare the saga or outbox with AcrossOwners()",
       {{"saga", saga.text()}, {"aggregate", target.text()}});
   return WithReason(absl::PermissionDeniedError("The aggregate belongs to another client, or it does not exist."),
                     "CLIENT_NOT_ALLOWED");
@@ -48,7 +50,7 @@ absl::StatusOr<runtime::CommandOutcome> EarlierOutcomeOrRefusal(Engine& engine, 
 // A ProcessRunner::CommandSender.
 class HeldSender {
  public:
-  // `saga` is nullopt for an outbox, whose instances have the keys of their aggregates.
+  // `saga` is nullopt for an outbox.
   // `starters` has the default state of each aggregate that can trigger it, by category.
   HeldSender(Engine& engine, std::optional<SagaPart> saga, std::map<std::string, const Message*> starters)
       : engine_(engine), saga_(std::move(saga)), starters_(std::move(starters)) {}
@@ -74,11 +76,6 @@ class HeldSender {
   }
 
  private:
-  struct Trigger {
-    StreamId stream;
-    Revision revision;
-  };
-
   // Also loads a state that a restore withholds, because the held command may be the one that repeats the erasure.
   // Such a state has no personal values.
   absl::StatusOr<std::unique_ptr<Message>> Load(const StreamId& stream, const Message& empty) const {
@@ -92,31 +89,22 @@ class HeldSender {
     return withheld;
   }
 
-  // Returns the aggregates that may have started the run: exactly one, unless release 0.3.0 began it.
-  absl::StatusOr<std::vector<Trigger>> TriggersOf(const StreamId& process) const {
-    if (!saga_) return std::vector<Trigger>{{StreamId(starters_.begin()->first, process.key()), Revision(1)}};
-    DAYBOOK_ASSIGN_OR_RETURN(const auto instance, Load(process, v1::ProcessState::default_instance()));
+  absl::StatusOr<std::vector<RunTrigger>> TriggersOf(const StreamId& process) const {
     v1::SagaState state;
-    if (!state.ParseFromString(static_cast<const v1::ProcessState&>(*instance).state())) {
-      return absl::DataLossError("its state is damaged");
-    }
-    std::string_view key = process.key();
-    if (!saga_->is_cancellable) key = key.substr(0, key.rfind('/'));
-    std::vector<Trigger> triggers;
-    for (const auto& [category, empty] : starters_) {
-      if (state.run().sources().empty()) {
-        triggers.push_back({StreamId(category, key), Revision(1)});
-      } else if (const auto& source = state.run().sources(0); source.stream().starts_with(category + "/")) {
-        triggers.push_back(
-            {StreamId(category, source.stream().substr(category.size() + 1)), Revision(source.revision())});
+    if (saga_) {
+      DAYBOOK_ASSIGN_OR_RETURN(const auto instance, Load(process, v1::ProcessState::default_instance()));
+      if (!state.ParseFromString(static_cast<const v1::ProcessState&>(*instance).state())) {
+        return absl::DataLossError("its state is damaged");
       }
     }
-    return triggers;
+    std::vector<std::string> categories;
+    for (const auto& [category, empty] : starters_) categories.push_back(category);
+    return TriggersOfRun(saga_, categories, process, state.run());
   }
 
   // Returns no client if the trigger has no owner, or if its owner is ambiguous.
   absl::StatusOr<ClientSet> ClientOfRun(const StreamId& process) const {
-    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Trigger> triggers, TriggersOf(process));
+    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<RunTrigger> triggers, TriggersOf(process));
     std::set<std::string> owners;
     for (const auto& [stream, revision] : triggers) {
       DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, engine_.store().Head(stream));
@@ -139,15 +127,29 @@ class HeldSender {
 
 }  // namespace
 
-absl::Status HoldProcesses(const ServiceParts& parts, Engine& engine) {
+void HoldProcesses(const ServiceParts& parts, Engine& engine) {
   for (const ProcessReach& process : parts.reaches) {
     if (!IsHeld(parts, process)) continue;
-    DAYBOOK_RETURN_IF_ERROR(CheckCanBeHeld(parts, process));
     std::map<std::string, const Message*> starters;
     for (const AggregatePart* const one : TriggersOf(parts, process)) starters[one->category] = one->fold.empty;
     engine.processes().SendCommandsThrough(process.category, HeldSender(engine, process.saga, std::move(starters)));
   }
-  return absl::OkStatus();
+}
+
+std::vector<RunTrigger> TriggersOfRun(const std::optional<SagaPart>& saga, const std::vector<std::string>& starters,
+                                      const StreamId& instance, const v1::SagaState::Run& run) {
+  std::string_view key = instance.key();
+  if (saga && !saga->is_cancellable) key = key.substr(0, key.rfind('/'));
+  std::vector<RunTrigger> triggers;
+  for (const std::string& category : starters) {
+    if (run.sources().empty()) {
+      triggers.push_back({StreamId(category, key), Revision(1)});
+    } else if (const auto& source = run.sources(0); source.stream().starts_with(category + "/")) {
+      triggers.push_back(
+          {StreamId(category, source.stream().substr(category.size() + 1)), Revision(source.revision())});
+    }
+  }
+  return triggers;
 }
 
 }  // namespace daybook::app::internal

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,56 +16,11 @@
 #include "daybook/app/model_pages.h"
 #include "daybook/app/parked_letters.h"
 #include "daybook/app/read_model_status.h"
-#include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/base/strings.h"
 #include "daybook/process/internal/runner/overdue.h"
 
 namespace daybook::app::internal {
 namespace {
-
-// "/payees/{id}" becomes "/payees/{}". The router ignores these names when it compares two routes.
-std::string WithoutVariableNames(std::string_view path_template) {
-  std::string shape;
-  for (const char c : path_template) {
-    if (!shape.ends_with('{') || c == '}') shape.push_back(c);
-  }
-  return shape;
-}
-
-bool HasSameRoute(const http::Router& router, const http::Router::Route& route) {
-  // As a path, a template leads to the route of its own shape, because no literal segment has braces.
-  const http::Router::Route* const found = router.Find(route.method, route.path_template).route;
-  return found != nullptr && WithoutVariableNames(found->path_template) == WithoutVariableNames(route.path_template);
-}
-
-void LogOverriddenRoute(const std::string& route) {
-  Log(LogLevel::kInfo, "an extension serves this route instead of the declared one", {{"route", route}});
-}
-
-void AddRestRoutes(std::vector<http::Router::Route> declared, http::Router& router) {
-  // All are compared before any is added, so that the router still reports a route that was declared twice.
-  std::erase_if(declared, [&](const http::Router::Route& route) {
-    if (!HasSameRoute(router, route)) return false;
-    LogOverriddenRoute(absl::StrCat(ToAbsl(http::MethodName(route.method)), " ", route.path_template));
-    return true;
-  });
-  for (http::Router::Route& route : declared) {
-    router.Add(route.method, route.path_template, std::move(route.handler), route.options);
-  }
-}
-
-void AddGrpcServices(std::vector<std::unique_ptr<rpc::NamedMethods>> declared, std::vector<rpc::ServiceEntry>& services,
-                     Host& host) {
-  for (std::unique_ptr<rpc::NamedMethods>& service : declared) {
-    const std::string name = service->entry().name;
-    if (std::any_of(services.begin(), services.end(), [&](const auto& other) { return other.name == name; })) {
-      LogOverriddenRoute(name);
-    } else {
-      services.push_back(host.Keep(std::move(service)).entry());
-    }
-  }
-}
 
 // All instances lose a partition at once, so this is part of the check that load balancers exclude. That check shows
 // one error, and the note names every partition.
@@ -81,8 +35,6 @@ void ExposeUnreachablePartitions(Engine& engine, Host& host) {
   });
 }
 
-}  // namespace
-
 void ExposeStorage(Engine& engine, Host& host) {
   ExposeDataDirectory(engine.directory(), host.metrics());
   for (store::OpenStore& store : engine.stores()) host.AddStore(engine.directory().path, std::move(store));
@@ -93,6 +45,8 @@ void ExposeStorage(Engine& engine, Host& host) {
   host.AddStatus("data_dir", [&engine] { return ToJson(engine.directory()); });
   if (std::ranges::any_of(engine.stores(), &store::OpenStore::events)) AddUpcastPage(engine, host.pages());
 }
+
+}  // namespace
 
 void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {
   projection::ProjectionRunner& models = engine.models();
@@ -151,8 +105,10 @@ absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, E
   DAYBOOK_ASSIGN_OR_RETURN(const auto api,
                            Api::Make(info.name, parts, engine, routes.admission, write_refusal, long_reads));
   DAYBOOK_ASSIGN_OR_RETURN(std::string document, DescribeApi(*api, info.about, info.version, routes.openapi_paths));
-  AddRestRoutes(MakeRoutes(api, std::move(document)), routes.rest);
-  AddGrpcServices(MakeServices(api), routes.grpc, host);
+  for (http::Router::Route& route : MakeRoutes(api, std::move(document))) {
+    routes.rest.Add(route.method, route.path_template, std::move(route.handler), route.options);
+  }
+  for (auto& service : MakeServices(api)) routes.grpc.push_back(host.Keep(std::move(service)).entry());
   return absl::OkStatus();
 }
 

@@ -25,14 +25,6 @@ namespace daybook::app::internal {
 absl::StatusOr<const Edges*> StartService(const App& app, const Settings& settings,
                                           std::vector<std::shared_ptr<Extension>> extensions, Host& host);
 
-// Like the overload above, for a service without read models, process managers and public listeners.
-using LogOpener = std::function<absl::StatusOr<std::unique_ptr<Engine>>(EngineOptions)>;
-absl::Status StartService(ServiceParts parts, LogOpener open_log, const Settings& settings,
-                          std::vector<std::shared_ptr<Extension>> extensions, Host& host);
-
-// Adds the metrics, backups and status of the engine's data directory.
-void ExposeStorage(Engine& engine, Host& host);
-
 // Adds the metrics, backups, readiness check and admin pages of the engine's data directory and read models. The host
 // must keep `engine` and `lags`.
 void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host);
@@ -62,12 +54,9 @@ absl::Status StartServiceWith(RouteServer serve, const App& app, const Settings&
 // Returns the settings after each extension has adjusted them.
 Settings AdjustedSettings(const App& app, const std::vector<std::shared_ptr<Extension>>& extensions, Settings settings);
 
-// Returns the app's parts with the edition that applies under these settings.
-ServiceParts PartsUnder(const Settings& settings, const App& app);
-
-// Adds the routes that an App declares, with batches, operations and /openapi.json. A REST route or gRPC
-// service that `routes` already has stays as it is. Unless `write_refusal` is OK, it is the response to every write and
-// operation lookup. `info` and `parts` must outlive the host. kInvalidArgument: a declaration error.
+// Adds the routes that an App declares, with batches, operations and /openapi.json. Unless `write_refusal` is OK, it is
+// the response to every write and operation lookup. `info` and `parts` must outlive the host. kInvalidArgument: a
+// declaration error.
 absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, Engine& engine,
                                const absl::Status& write_refusal, Routes& routes, Host& host);
 

@@ -53,7 +53,6 @@ absl::StatusOr<ScratchData> OpenScratchData(const std::string& directory) {
           absl::StrCat(directory, " lacks ", folder, ". Name a backup, which has all partitions"));
     }
     options.partition = PartitionId(static_cast<std::uint32_t>(data.logs.size()));
-    options.format = 1;  // the copy keeps its format
     DAYBOOK_ASSIGN_OR_RETURN(data.owned.emplace_back(), store::OpenRocksEventStore(options));
     data.logs.push_back(data.owned.back().get());
   }
@@ -187,7 +186,7 @@ absl::StatusOr<std::string> CheckBeforeImport(const ServiceParts& parts, const s
     path = note;
     return false;
   });
-  if (!absl::IsUnimplemented(read)) DAYBOOK_RETURN_IF_ERROR(read);  // format 1 has no notes
+  DAYBOOK_RETURN_IF_ERROR(read);
   return path;
 }
 

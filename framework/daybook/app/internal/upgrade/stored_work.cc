@@ -42,12 +42,21 @@ absl::Status VisitListedWork(const StoredWork& work, WorkKind kind, absl::Functi
   });
 }
 
-absl::Status VisitStoredInstances(const StoredWork& work, const std::vector<WorkKind>& kinds,
-                                  StoredWork::Visitor visit) {
+enum class StartedInstances : std::uint8_t { kOmit, kInclude };
+
+absl::Status VisitStoredStreams(const StoredWork& work, const std::vector<WorkKind>& kinds, StartedInstances started,
+                                absl::FunctionRef<absl::Status(store::EventStore&, const StreamId&)> visit) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto marks, projection::internal::ReadModelMarks(work.tables));  // before the rows
   std::set<std::string> listed;
-  const auto add = [&](const ListedWork& one) { listed.insert(one.process_key); };
+  const auto add = [&](const ListedWork& one) {
+    listed.insert(one.process_key);
+    return true;
+  };
   for (const WorkKind kind : kinds) DAYBOOK_RETURN_IF_ERROR(VisitListedWork(work, kind, add));
+  if (started == StartedInstances::kInclude) {
+    DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, work.tables.OpenTable(work.list));
+    DAYBOOK_RETURN_IF_ERROR(process::internal::VisitStarted(projection::ReadModel(work.tables, table), "", add));
+  }
   for (std::size_t partition = 0; partition < work.logs.size(); ++partition) {
     store::EventStore& log = *work.logs[partition];
     if (store::IsRemote(log)) continue;
@@ -56,13 +65,19 @@ absl::Status VisitStoredInstances(const StoredWork& work, const std::vector<Work
     std::set<std::string> keys = listed;
     DAYBOOK_RETURN_IF_ERROR(
         AddKeysAfter(log, mark == marks.end() ? Position() : mark->mark.position, work.category, keys));
-    for (const std::string& key : keys) {
-      const StreamId instance(work.category, key);
-      DAYBOOK_ASSIGN_OR_RETURN(const auto found, process::internal::ReadInstanceWork(log, instance, work.kind));
-      visit(instance, found);
-    }
+    for (const std::string& key : keys) DAYBOOK_RETURN_IF_ERROR(visit(log, StreamId(work.category, key)));
   }
   return absl::OkStatus();
+}
+
+absl::Status VisitStoredInstances(const StoredWork& work, const std::vector<WorkKind>& kinds,
+                                  StoredWork::Visitor visit) {
+  return VisitStoredStreams(work, kinds, StartedInstances::kOmit,
+                            [&](store::EventStore& log, const StreamId& instance) {
+                              const auto found = process::internal::ReadInstanceWork(log, instance, work.kind);
+                              if (found.ok()) visit(instance, *found);
+                              return found.status();
+                            });
 }
 
 }  // namespace
@@ -71,6 +86,14 @@ absl::Status StoredWork::Visit(Visitor visit) const {
   std::vector<WorkKind> kinds = {WorkKind::kCommand, WorkKind::kCall};
   if (kind == process::internal::InstanceKind::kOutbox) kinds.push_back(WorkKind::kDeadline);
   return VisitStoredInstances(*this, kinds, visit);
+}
+
+absl::Status StoredWork::VisitInstances(absl::FunctionRef<void(store::EventStore&, const StreamId&)> visit) const {
+  const std::vector<WorkKind> kinds = {WorkKind::kCommand, WorkKind::kCall, WorkKind::kDeadline};
+  return VisitStoredStreams(*this, kinds, StartedInstances::kInclude, [&](store::EventStore& log, const StreamId& one) {
+    visit(log, one);
+    return absl::OkStatus();
+  });
 }
 
 absl::StatusOr<std::set<std::string>> StoredWork::BusyKeys(const std::string& source) const {

@@ -23,6 +23,8 @@ struct StoredWork {
 
   // Visits at least the instances with a waiting command, timer or call.
   absl::Status Visit(Visitor visit) const;
+  // Visits every instance, including those that have ended, with each local log. Only one of them holds it.
+  absl::Status VisitInstances(absl::FunctionRef<void(store::EventStore& log, const StreamId& instance)> visit) const;
   // Returns the keys of the instances with any work, including deadlines and unhandled events. `source` is the category
   // of an outbox's aggregate, or "".
   absl::StatusOr<std::set<std::string>> BusyKeys(const std::string& source) const;

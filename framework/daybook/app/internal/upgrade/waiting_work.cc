@@ -12,7 +12,9 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
+#include "daybook/app/internal/access/policy.h"
 #include "daybook/app/internal/admin/json_responses.h"
+#include "daybook/app/internal/upgrade/crossing_work.h"
 #include "daybook/app/internal/upgrade/stored_work.h"
 #include "daybook/app/internal/upgrade/upgrade_check.h"
 #include "daybook/app/internal/upgrade/work_record.h"
@@ -36,6 +38,7 @@ using process::internal::RunnerAccess;
 constexpr std::string_view kWorkCommandsKey{"\0Wc", 3};
 constexpr std::string_view kWorkHandlersKey{"\0Wh", 3};
 constexpr std::string_view kWorkLeftKey{"\0Wl", 3};  // the number of busy instances when the process was removed
+constexpr std::string_view kWorkHeldKey{"\0Wo", 3};  // exists while the process is held to its owner
 
 // Collects the work that a program cannot deliver, by its cause.
 class UndeliverableWork {
@@ -60,6 +63,7 @@ class UndeliverableWork {
          absl::StrCat("the work in ", list, " cannot be compared with this program: ", status.message())});
   }
   void Warn(std::string text) { findings_.push_back({Finding::Action::kWarn, std::move(text)}); }
+  void Append(const Findings& more) { findings_.insert(findings_.end(), more.begin(), more.end()); }
 
   Findings Judge(const std::vector<std::string>& accepted) const {
     Findings findings = findings_;
@@ -239,6 +243,23 @@ absl::Status CheckRunningList(const StoredWork& work, const v1::SchemaVersion& p
   });
 }
 
+// Returns null unless the list's saga or outbox stays with its client.
+const ProcessReach* HeldProcessOf(const ServiceParts& parts, const ModelPart& list) {
+  const auto found = std::ranges::find(parts.reaches, list.process, &ProcessReach::category);
+  return found != parts.reaches.end() && IsHeld(parts, *found) ? &*found : nullptr;
+}
+
+// Only the first start that holds a process checks it. Otherwise, a caller could prevent a restart with a foreign key.
+absl::Status CheckNewlyHeld(const ServiceParts& parts, const ProcessReach& process, const StoredWork& work,
+                            const std::vector<std::string>& accepted, UndeliverableWork& found) {
+  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, work.tables.OpenTable(work.list));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> held, work.tables.Get(table, kWorkHeldKey));
+  if (held) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const Findings crossing, PlanCrossingWork(parts, process, work, accepted));
+  found.Append(crossing);
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::optional<std::string>> ReadWorkLeft(store::KeyValue& tables, const std::string& list) {
   DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, tables.OpenTable(list));
   return tables.Get(table, kWorkLeftKey);
@@ -298,13 +319,20 @@ absl::Status RecordRemovedList(const StoredWork& work) {
   return work.tables.Write(batch, store::Durability::kSynced);
 }
 
-absl::Status RecordRunningList(const v1::SchemaVersion& program, store::KeyValue& tables, const std::string& list) {
-  DAYBOOK_RETURN_IF_ERROR(WorkRecord::Add(program, tables, list, kWorkCommandsKey));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> left, ReadWorkLeft(tables, list));
-  if (!left) return absl::OkStatus();
-  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, tables.OpenTable(list));
+absl::Status RecordRunningList(const ServiceParts& parts, const ModelPart& list, store::KeyValue& tables) {
+  DAYBOOK_RETURN_IF_ERROR(WorkRecord::Add(AcceptedCommandsOf(parts, list), tables, list.name, kWorkCommandsKey));
+  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, tables.OpenTable(list.name));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> left, tables.Get(table, kWorkLeftKey));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> held, tables.Get(table, kWorkHeldKey));
+  const bool is_held = HeldProcessOf(parts, list) != nullptr;
+  if (!left && held.has_value() == is_held) return absl::OkStatus();
   store::WriteBatch batch;
   batch.Delete(table, kWorkLeftKey);
+  if (is_held) {
+    batch.Put(table, kWorkHeldKey, "");
+  } else {
+    batch.Delete(table, kWorkHeldKey);
+  }
   return tables.Write(batch, store::Durability::kSynced);
 }
 
@@ -352,6 +380,8 @@ absl::StatusOr<Findings> PlanWaitingWork(const ServiceParts& parts, const std::s
     if (std::ranges::count(tables, list->name) == 0) continue;
     const StoredWork work = {logs, read_models, list->name, list->process, InstanceKindOf(parts, *list)};
     found.NoteChecked(list->name, CheckRunningList(work, AcceptedCommandsOf(parts, *list), data_dir, found));
+    if (const ProcessReach* const held = HeldProcessOf(parts, *list))
+      found.NoteChecked(list->name, CheckNewlyHeld(parts, *held, work, accepted, found));
   }
   for (const auto& [list, category] : RemovedTodoLists(parts, read_models)) {
     found.NoteChecked(list, CheckRemovedList({logs, read_models, list, category}, found));
@@ -362,7 +392,7 @@ absl::StatusOr<Findings> PlanWaitingWork(const ServiceParts& parts, const std::s
 void RecordWaitingWork(const ServiceParts& parts, const std::vector<store::EventStore*>& logs,
                        store::KeyValue& read_models) {
   for (const ModelPart* const list : RunningTodoLists(parts)) {
-    WarnIfWorkUnrecorded(list->name, RecordRunningList(AcceptedCommandsOf(parts, *list), read_models, list->name));
+    WarnIfWorkUnrecorded(list->name, RecordRunningList(parts, *list, read_models));
   }
   for (const auto& [list, category] : RemovedTodoLists(parts, read_models)) {
     WarnIfWorkUnrecorded(list, RecordRemovedList({logs, read_models, list, category}));
@@ -412,8 +442,7 @@ absl::Status CheckAndWatchHandlers(const ServiceParts& parts, const std::vector<
   for (const ModelPart* const list : RunningTodoLists(parts)) {
     WarnIfWorkUnrecorded(list->name, WorkRecord::Add(program, engine.read_models(), list->name, kWorkHandlersKey));
     // A requested rebuild may have emptied the list since RecordWaitingWork.
-    WarnIfWorkUnrecorded(list->name,
-                         RecordRunningList(AcceptedCommandsOf(parts, *list), engine.read_models(), list->name));
+    WarnIfWorkUnrecorded(list->name, RecordRunningList(parts, *list, engine.read_models()));
   }
   RunnerAccess::NoteHandlersComplete(engine.processes());
   AddKeptWorkNotes(parts, engine, host);

@@ -24,7 +24,8 @@ class Host;
 //   1. A to-do list records what the programs that ran it could deliver. Only work that the last of them could deliver
 //      is a reason to refuse a start.
 //   2. With a record, waiting work is read only if the program has lost or changed something that the record names.
-//   3. Logs on other instances are not read. Those instances check them.
+//   3. The work in logs on other instances is not read. Those instances check it.
+//   4. The first program that holds a saga or outbox to its owner also checks it with PlanCrossingWork.
 namespace daybook::app::internal {
 
 // Writes nothing. Call it before the program's schemas are recorded in `data_dir`.

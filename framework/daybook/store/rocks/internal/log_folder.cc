@@ -1,5 +1,5 @@
-// The files move one by one, because "events" may be a mount point or a link. CURRENT moves last, and so marks the folder
-// that a reader takes for the log. LOCK goes after it.
+// The files move one by one, because "events" may be a mount point or a link. CURRENT moves last, and so marks the
+// folder that a reader takes for the log. LOCK goes after it.
 #include "daybook/store/rocks/internal/log_folder.h"
 
 #include <rocksdb/file_system.h>

@@ -5,7 +5,7 @@
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 
-DAYBOOK_FLAG(std::string, http_address, "Edges", "127.0.0.1:8080", "listen address of the REST API");
+DAYBOOK_FLAG(std::string, http_address, "Edges", "127.0.0.1:8080", "listen address of the REST API; empty = disabled");
 DAYBOOK_FLAG(std::string, grpc_address, "Edges", "127.0.0.1:9090", "listen address of the gRPC API; empty = disabled");
 DAYBOOK_FLAG(std::string, admin_address, "Edges", "127.0.0.1:9091",
              "listen address for /livez, /readyz, /status, /metrics and /version; empty = disabled");

@@ -26,8 +26,10 @@ absl::StatusOr<const Edges*> Edges::Serve(const EdgeSettings& settings, http::Ro
                                           std::vector<rpc::ServiceEntry> services, Host& host) {
   Edges& edges = host.Keep(std::unique_ptr<Edges>(new Edges()));
   host.AtStop([&edges, limit = settings.drain_timeout] { edges.Drain(limit); });
-  DAYBOOK_ASSIGN_OR_RETURN(edges.rest_, internal::StartRest(settings, std::move(router), host));
-  host.AtStopNotice([&edges] { edges.rest_->EndKeepAlive(); });
+  if (!settings.http_address.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(edges.rest_, internal::StartRest(settings, std::move(router), host));
+    host.AtStopNotice([&edges] { edges.rest_->EndKeepAlive(); });
+  }
   if (settings.grpc_address.empty()) return &edges;
   rpc::ServerOptions grpc;
   grpc.address = settings.grpc_address;

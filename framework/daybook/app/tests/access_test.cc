@@ -188,6 +188,16 @@ TEST_F(AccessTest, AServiceWithRulesStartsOnlyWithTheirHeadersOrWithOpenAccess) 
   EXPECT_EQ(Refusal(BasicApp()), "OK");
 }
 
+TEST_F(AccessTest, AnEmptyAddressTurnsItsApiOff) {
+  settings_.edges.http_address = "";
+  Start(RestrictedApp());
+  EXPECT_EQ(running_->http_port(), 0);
+  EXPECT_NE(running_->grpc_port(), 0);
+  settings_.edges.grpc_address = "";
+  Start(RestrictedApp());
+  EXPECT_EQ(running_->http_port() + running_->grpc_port(), 0);
+}
+
 TEST_F(AccessTest, MistakesInDeclarationsAreRefusedByName) {
   EXPECT_THAT(Refusal(RestrictedApp().Add<Plan>()), HasSubstr("PlanState, the state of the aggregate plan, has no"));
   EXPECT_THAT(Refusal(RestrictedApp().View<Accounts, v1::PlanState>("/plans/{id}")),

@@ -32,7 +32,7 @@ namespace daybook::bench {
 namespace {
 
 // The store writes its index to files after so many commands, so each measurement includes the same share of that.
-constexpr std::uint64_t kIndexRunCommands = 64 * 1024;
+constexpr std::uint64_t kCommandsPerIndexRun = 64 * 1024;
 // A prime: steps of this size reach each aggregate once, far from its neighbours in the log.
 constexpr std::uint64_t kStride = 1'000'003;
 
@@ -96,7 +96,7 @@ class UuidNotes {
 // A longer duration means more aggregates and a larger cache. The cache holds about a quarter of the aggregates of one
 // measurement.
 void BenchCold(const Settings& settings, Report& report) {
-  const std::uint64_t count = kIndexRunCommands * std::max<std::int64_t>(1, settings.duration / absl::Seconds(2));
+  const std::uint64_t count = kCommandsPerIndexRun * std::max<std::int64_t>(1, settings.duration / absl::Seconds(2));
   UuidNotes hot(NewDirectory(settings), {});
   UuidNotes cold(NewDirectory(settings), {.state_cache_bytes_max = count * 192});
   const auto send_hot = [&] { return hot.Send(count, [](std::uint64_t i) { return NotesNumber(i); }); };

@@ -151,7 +151,7 @@ absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live, const app::
   return role;
 }
 
-absl::Status RunGatewayRole(const GatewayRole& role, const App& app, const app::Settings& settings) {
+absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings) {
   if (!role.replay_dead_letters.empty()) return Replay(role);
   const app::DataWait wait = {
       settings.wait_for_data ? settings.data_dir : "", settings.edges.admin_address, {}, settings.edges.admin_tls};

@@ -28,7 +28,7 @@ void DeclareGatewayRole(app::Settings& settings);
 absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live, const app::Settings& settings);
 
 // Serves until a signal ends the process, or resends the dead letters.
-absl::Status RunGatewayRole(const GatewayRole& role, const App& app, const app::Settings& settings);
+absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings);
 
 // Refuses a gateway's directory for a service that captures into its own log. That service would move the gateway's
 // positions past changes that never reach the command topics.

@@ -64,8 +64,8 @@ struct BareWriter::Impl {
     options.create_if_missing = true;
     options.create_missing_column_families = true;
     const auto ingested = std::make_shared<std::atomic<std::uint64_t>>(0);
-    const auto descriptors = layout::EventStoreFamilies(
-        {rocksdb::NewLRUCache(64 << 20), absl::Hours(168), &Clock::System(), layout::kNewestFormat, ingested});
+    const auto descriptors =
+        layout::EventStoreFamilies({rocksdb::NewLRUCache(64 << 20), absl::Hours(168), &Clock::System(), ingested});
     const rocksdb::Status status =
         rocksdb::DB::Open(options, path, descriptors, &families, layout::OpenInto(db).pointer());
     DAYBOOK_CHECK(status.ok(), status.ToString());

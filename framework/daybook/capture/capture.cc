@@ -140,7 +140,7 @@ absl::Status CaptureInApp::Check() const {
 std::optional<absl::Status> CaptureInApp::RunInstead(const App& app, const app::Settings& settings) {
   if (dry_run_) return DryRun({.database = &database_, .instance = instance_}, records_, std::cout);
   if (missing_rows_ == MissingRowsAction::kNone) {
-    return gateway_ ? std::optional(internal::RunAsGateway(*gateway_, app, settings)) : std::nullopt;
+    return gateway_ ? std::optional(internal::RunAsGateway(*gateway_, app, settings, std::cout)) : std::nullopt;
   }
   if (live_.sources.empty()) {
     return HandleStoredMissingRows(app, database_, settings.data_dir, instance_, missing_rows_, std::cout);

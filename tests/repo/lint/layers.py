@@ -49,14 +49,12 @@ SHARED_INTERNAL = {
     "daybook/app/internal/admin/operator_gate.h": {"auth"},
     "daybook/app/internal/access/exposures.h": {"subscriptions"},
     "daybook/app/internal/admin/status_registry.h": {"topics"},
-    "daybook/app/internal/edition.h": {"auth", "topics"},
     "daybook/app/internal/engine/command_gate.h": {"topics"},
     "daybook/app/internal/engine/engine_core.h": {"subscriptions", "erasure", "postgres", "topics", "capture"},
     "daybook/app/internal/engine/log_readers.h": {"erasure"},
     "daybook/app/internal/engine/peer_channel.h": {"subscriptions", "postgres", "erasure", "topics"},
     "daybook/app/internal/erased_data.h": {"erasure", "topics"},
     "daybook/app/internal/service_parts.h": {"subscriptions", "erasure", "postgres", "topics"},
-    "daybook/app/internal/startup/assembly.h": {"topics"},
     "daybook/app/internal/startup/schema_check.h": {"topics"},
     "daybook/app/internal/startup/store_repair.h": {"topics"},
     "daybook/app/internal/upgrade/feed_sample.h": {"topics"},
@@ -68,7 +66,7 @@ SHARED_INTERNAL = {
     "daybook/base/internal/environment.h": {"http", "app"},
     "daybook/base/internal/hex.h": {"codec", "store", "cdc", "postgres", "capture"},
     "daybook/base/internal/json_doubles.h": {"app", "tool"},
-    "daybook/base/internal/parse_retention.h": {"bus", "erasure", "topics", "tool"},
+    "daybook/base/internal/parse_retention.h": {"bus", "capture", "erasure", "topics", "tool"},
     "daybook/base/internal/periodic_task.h": {
         "store", "runtime", "bus", "cluster", "app", "subscriptions", "erasure", "auth", "topics", "capture",
         "console",
@@ -118,7 +116,7 @@ SHARED_INTERNAL = {
     "daybook/process/internal/runner/overdue.h": {"app"},
     "daybook/process/internal/runner/process_progress.h": {"app"},
     "daybook/process/internal/runner/runner_access.h": {"app"},
-    "daybook/process/internal/saga/saga_machine.h": {"console"},
+    "daybook/process/internal/saga/saga_machine.h": {"app", "console"},
     "daybook/process/internal/todo.h": {"console", "topics"},
     "daybook/projection/internal/checkpoint.h": {"console"},
     "daybook/projection/internal/external_model.h": {"app", "erasure", "postgres", "topics"},
@@ -144,7 +142,9 @@ SHARED_INTERNAL = {
     "daybook/store/internal/batch_checks.h": {"cluster"},
     "daybook/store/internal/batch_encoding.h": {"cluster", "tool"},
     "daybook/store/internal/commit_buffer.h": {"app", "tool"},
-    "daybook/store/internal/data_layout.h": {"projection", "cdc", "cluster", "app", "erasure", "topics", "tool"},
+    "daybook/store/internal/data_layout.h": {
+        "projection", "cdc", "cluster", "app", "erasure", "topics", "capture", "tool",
+    },
     "daybook/store/internal/fields.h": {"cluster"},
     "daybook/store/internal/history.h": {
         "projection", "bus", "forwarding", "cluster", "app", "subscriptions", "erasure", "postgres", "topics",
@@ -154,6 +154,7 @@ SHARED_INTERNAL = {
     "daybook/store/internal/register_file.h": {"erasure", "tool"},
     "daybook/store/internal/split_streams.h": {"cluster", "app", "topics", "tool"},
     "daybook/store/rocks/internal/commit_tap.h": {"app", "tool"},
+    "daybook/store/rocks/internal/log_folder.h": {"app"},
     "daybook/store/rocks/internal/directory_check.h": {"app", "erasure", "topics", "tool"},
     "daybook/store/rocks/internal/log_rewrite.h": {"app", "erasure", "tool"},
     "daybook/store/rocks/internal/scrub.h": {"topics"},
@@ -168,7 +169,7 @@ SHARED_INTERNAL = {
 # The members of public headers that have an "Internal to" note. They were released, so they must stay. Do not add any:
 # declare a new member in a header under internal/, such as app/internal/engine/engine_core.h.
 RELEASED_INTERNAL_MEMBERS = {
-    "daybook/app/app.h": ["aggregates", "info", "parts", "CopyAs"],
+    "daybook/app/app.h": ["aggregates", "info", "parts"],
     "daybook/app/engine.h": [
         "parts", "is_gated", "log_only", "check_log", "prepare_shared_log", "prepare_erasure", "add_external_models",
         "read_model_cache_bytes_max", "Open", "commander", "categories", "cursor_secret", "access", "aggregates",
@@ -196,7 +197,6 @@ RELEASED_INTERNAL_MEMBERS = {
     "daybook/projection/projector.h": ["Index", "AddExternal", "External"],
     "daybook/runtime/partition.h": ["StreamCheck", "check_load", "check_create", "check_values", "check_rights"],
     "daybook/store/movable_log.h": ["MovableLog"],
-    "daybook/topics/command_side.h": ["parts", "stages"],
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.

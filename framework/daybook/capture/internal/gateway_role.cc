@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <csignal>
 #include <filesystem>
-#include <iostream>
 #include <memory>
+#include <ostream>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -66,7 +66,7 @@ absl::Status CheckGatewayOptions(const LiveGatewayOptions& live) {
   return absl::OkStatus();
 }
 
-absl::Status Replay(const GatewayRole& role) {
+absl::Status Replay(const GatewayRole& role, std::ostream& out) {
   const std::string& topic = role.replay_dead_letters;
   const std::vector<Source>& sources = role.live.sources;
   const auto source =
@@ -77,9 +77,9 @@ absl::Status Replay(const GatewayRole& role) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto bus, bus::OpenKafkaBus(role.kafka));
   DAYBOOK_ASSIGN_OR_RETURN(const ReplayReport report,
                            ReplayDeadLetters(*bus, *role.live.database, *source, topic, kReplayTimeout));
-  std::cout << report.sent << " dead letters resent, " << report.sent_before << " had already been resent";
-  if (report.discarded > 0) std::cout << ", " << report.discarded << " were discarded";
-  std::cout << '\n';
+  out << report.sent << " dead letters resent, " << report.sent_before << " had already been resent";
+  if (report.discarded > 0) out << ", " << report.discarded << " were discarded";
+  out << '\n';
   return absl::OkStatus();
 }
 
@@ -151,8 +151,8 @@ absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live, const app::
   return role;
 }
 
-absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings) {
-  if (!role.replay_dead_letters.empty()) return Replay(role);
+absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings, std::ostream& out) {
+  if (!role.replay_dead_letters.empty()) return Replay(role, out);
   const app::DataWait wait = {
       settings.wait_for_data ? settings.data_dir : "", settings.edges.admin_address, {}, settings.edges.admin_tls};
   absl::Status refusal;

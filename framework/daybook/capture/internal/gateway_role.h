@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_CAPTURE_INTERNAL_GATEWAY_ROLE_H_
 #define DAYBOOK_CAPTURE_INTERNAL_GATEWAY_ROLE_H_
 
+#include <ostream>
 #include <string>
 
 #include "absl/status/status.h"
@@ -27,8 +28,8 @@ void DeclareGatewayRole(app::Settings& settings);
 // Completes `live` with the role's own settings. kInvalidArgument names a wrong one.
 absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live, const app::Settings& settings);
 
-// Serves until a signal ends the process, or resends the dead letters.
-absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings);
+// Serves until a signal ends the process, or resends the dead letters and prints the result.
+absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings, std::ostream& out);
 
 // Refuses a gateway's directory for a service that captures into its own log. That service would move the gateway's
 // positions past changes that never reach the command topics.

@@ -53,7 +53,7 @@ daybook_module(app
           internal/startup/schema_changes.cc internal/startup/schema_version.cc internal/startup/scratch_copy.cc
           internal/startup/startup_probes.cc internal/startup/core_count.cc
           internal/upgrade/stored_work.cc internal/upgrade/work_record.cc internal/upgrade/waiting_work.cc
-          internal/upgrade/crossing_work.cc
+          internal/upgrade/crossing_work.cc internal/upgrade/recent_timers.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe
          daybook::process daybook::projection daybook::rocks daybook::runtime protobuf::libprotobuf
   PRIVATE daybook::console daybook::store absl::flat_hash_map absl::str_format absl::synchronization Boost::json

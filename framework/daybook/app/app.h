@@ -442,8 +442,9 @@ App& App::Outbox() {
   parts_.models.back().categories.emplace_back(A::kCategory);
   parts_.processes.emplace_back(
       [](process::ProcessRunner& runner) { return runner.AddOutbox(process::internal::OutboxCodeOf<O, A>()); });
-  parts_.reaches.push_back(
-      {.category = std::string(O::kCategory), .followed = {std::string(A::kCategory)}, .is_outbox = true});
+  parts_.reaches.push_back({.category = std::string(O::kCategory),
+                            .followed = {std::string(A::kCategory)},
+                            .outbox = app::internal::OutboxPartOf<O, A>()});
   return *this;
 }
 

@@ -112,6 +112,7 @@ SHARED_INTERNAL = {
     "daybook/erasure/internal/start.h": {"topics", "capture"},
     "daybook/forwarding/internal/page_writer.h": {"cluster"},
     "daybook/process/internal/advance.h": {"console", "app", "erasure", "topics"},
+    "daybook/process/internal/outbox/outbox_process.h": {"app"},
     "daybook/process/internal/pending_work.h": {"console", "app", "erasure"},
     "daybook/process/internal/runner/overdue.h": {"app"},
     "daybook/process/internal/runner/process_progress.h": {"app"},
@@ -166,8 +167,8 @@ SHARED_INTERNAL = {
     "daybook/topics/internal/topic_copies.h": {"capture"},
 }
 
-# The members of public headers that have an "Internal to" note. They were released, so they must stay. Do not add any:
-# declare a new member in a header under internal/, such as app/internal/engine/engine_core.h.
+# The members of public headers that have an "Internal to" note. Do not add any: declare a new member in a
+# header under internal/, such as app/internal/engine/engine_core.h.
 RELEASED_INTERNAL_MEMBERS = {
     "daybook/app/app.h": ["aggregates", "info", "parts"],
     "daybook/app/engine.h": [

@@ -261,6 +261,19 @@ std::optional<SagaPart> SagaPartOf(const process::Saga<Definition>*, std::string
 // For a process manager that is not a saga.
 inline std::optional<SagaPart> SagaPartOf(const void*, std::string_view) { return std::nullopt; }
 
+struct OutboxPart {
+  process::internal::OutboxCode code;
+  std::unique_ptr<runtime::internal::AggregateOps> (*new_source_ops)(const codec::Upcasters&);
+};
+
+template <class O, class A>
+OutboxPart OutboxPartOf() {
+  return {process::internal::OutboxCodeOf<O, A>(),
+          [](const codec::Upcasters& upcasters) -> std::unique_ptr<runtime::internal::AggregateOps> {
+            return std::make_unique<runtime::internal::TypedOps<A>>(runtime::SnapshotPolicy::Never(), upcasters);
+          }};
+}
+
 // The rule of App::Protect.
 struct ProtectionPart {
   std::string category;  // "" for a row type
@@ -273,7 +286,7 @@ struct ProcessReach {
   std::string category;
   std::vector<std::string> followed;  // the categories whose events it gets
   std::optional<SagaPart> saga = {};
-  bool is_outbox = false;
+  std::optional<OutboxPart> outbox = {};
   bool is_across_owners = false;
 };
 

@@ -269,6 +269,16 @@ TEST_P(CrossingWorkTest, ATimerThatCrossesClientsIsNamedAndKept) {
   EXPECT_TRUE(testing::Eventually([&] { return RevisionOf("a") == Revision(5); }));
 }
 
+TEST_P(CrossingWorkTest, ATimerThatIsNotStoredYetIsNamedToo) {
+  ASSERT_EQ(Start(WithTimers().AcrossOwners()), "OK");
+  OpenAccount("a", "acme", "a");
+  OpenAccount("b", "other", "a");
+  ASSERT_TRUE(testing::Eventually([&] { return RevisionOf("a") == Revision(3); }));
+  ASSERT_THAT(engine_->processes().KeysWithDeadlines("enabling"), ::testing::IsEmpty());
+  EXPECT_THAT(Plan(WithTimers()), HasSubstr("1 waiting: enabling/b to account/a)"));
+  EXPECT_THAT(Start(WithTimers()), HasSubstr("1 waiting: enabling/b to account/a)"));
+}
+
 TEST_P(CrossingWorkTest, AnOperatorCanAcceptTheRejectionsOnce) {
   ASSERT_EQ(Start(WithSaga().AcrossOwners()), "OK");
   BeginSaga("a", "acme", "a");

@@ -63,7 +63,7 @@ void AddExposuresOfQuery(const ServiceParts& parts, const QueryPart& query, Expo
 
 void AddExposuresOfProcess(const ServiceParts& parts, const ProcessReach& process, Exposures& found) {
   if (process.is_across_owners) return;
-  const std::string exposure = absl::StrCat(process.is_outbox ? "the timers of " : "the commands of ", process.category,
+  const std::string exposure = absl::StrCat(process.outbox ? "the timers of " : "the commands of ", process.category,
                                             " may change any client's aggregates");
   const bool can_be_held = CanBeHeld(parts, process);
   if (parts.owner_field.empty() && can_be_held && !TriggersOf(parts, process).empty()) {

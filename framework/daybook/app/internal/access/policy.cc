@@ -210,7 +210,7 @@ bool CanBeHeld(const ServiceParts& parts, const ProcessReach& process) {
     const std::string field = OwnerRuleOf(parts, trigger->category).owner_field;
     return OwnerFieldOf(*trigger->fold.empty->GetDescriptor(), field) != nullptr;
   };
-  return (process.saga || process.is_outbox) && std::ranges::all_of(TriggersOf(parts, process), has_owner);
+  return (process.saga || process.outbox) && std::ranges::all_of(TriggersOf(parts, process), has_owner);
 }
 
 bool IsHeld(const ServiceParts& parts, const ProcessReach& process) {

@@ -10,10 +10,12 @@
 #include <utility>
 #include <variant>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/app/internal/access/policy.h"
 #include "daybook/app/internal/engine/held_saga.h"
+#include "daybook/app/internal/upgrade/recent_timers.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/process/internal/saga/saga_machine.h"
@@ -84,12 +86,27 @@ class CrossingSearch {
 
   void Check(store::EventStore& log, const StreamId& instance) {
     if (states_.size() > kFoldedStatesMax) states_.clear();
-    absl::Status checked;
-    checked.Update(runtime::internal::GuardUserCode(
-        "Evolve or Steps", [&] { checked = process_.saga ? CheckSaga(log, instance) : CheckOutbox(log, instance); }));
-    if (checked.ok()) return;
-    ++unchecked_;
-    error_.Update(checked);
+    Guard([&] { return process_.saga ? CheckSaga(log, instance) : CheckOutbox(log, instance); });
+  }
+
+  // Call it first, so that an instance with stored and recent timers counts once.
+  void FindRecentTimers() {
+    if (!process_.outbox) return;
+    const auto source = std::ranges::find(parts_.aggregates, process_.outbox->code.source, &AggregatePart::category);
+    if (source == parts_.aggregates.end()) return;  // the start refuses such an outbox
+    for (std::size_t i = 0; i < logs_.size(); ++i) {
+      if (store::IsRemote(*logs_[i])) continue;
+      Guard([&]() -> absl::Status {
+        DAYBOOK_ASSIGN_OR_RETURN(recent_[logs_[i]], ReadRecentTimers(*process_.outbox, source->upcasters, logs_, i));
+        return absl::OkStatus();
+      });
+    }
+  }
+
+  void CheckRemainingTimers() {
+    for (auto& [log, timers] : recent_) {
+      while (!timers.empty()) Check(*log, StreamId(process_.category, timers.begin()->first));
+    }
   }
 
   Findings Judge(const std::vector<std::string>& accepted) const {
@@ -130,6 +147,14 @@ class CrossingSearch {
     std::size_t count = 0;
     std::vector<std::string> named;
   };
+
+  void Guard(absl::FunctionRef<absl::Status()> check) {
+    absl::Status checked;
+    checked.Update(runtime::internal::GuardUserCode("Evolve, On or Steps", [&] { checked = check(); }));
+    if (checked.ok()) return;
+    ++unchecked_;
+    error_.Update(checked);
+  }
 
   const AggregatePart* AggregateOf(const StreamId& stream) const {
     const auto found = std::ranges::find(parts_.aggregates, stream.category(), &AggregatePart::category);
@@ -213,8 +238,14 @@ class CrossingSearch {
   }
 
   absl::Status CheckOutbox(store::EventStore& log, const StreamId& instance) {
+    const auto recent = recent_[&log].extract(std::string(instance.key()));
     DAYBOOK_ASSIGN_OR_RETURN(IntendedCommands commands,
                              StoredCommandsOf(log, instance, process::internal::InstanceKind::kOutbox));
+    if (!recent.empty()) {
+      for (const Outgoing::Action& timer : recent.mapped()) {
+        commands.push_back({IntendedCommand::Kind::kStored, {timer.stream, timer.type, timer.payload}});
+      }
+    }
     return CheckCommands(instance, {}, std::move(commands));
   }
 
@@ -249,6 +280,7 @@ class CrossingSearch {
 
   std::map<std::string, std::unique_ptr<Message>> states_;  // by stream
   std::set<std::size_t> unreachable_;                       // partitions
+  std::map<store::EventStore*, TimersByKey> recent_;        // not checked yet
   Instances waiting_;
   Instances finished_;
   std::size_t ended_ = 0;
@@ -261,8 +293,10 @@ class CrossingSearch {
 absl::StatusOr<Findings> PlanCrossingWork(const ServiceParts& parts, const ProcessReach& process,
                                           const StoredWork& work, const std::vector<std::string>& accepted) {
   CrossingSearch search(parts, process, work.logs);
+  search.FindRecentTimers();
   DAYBOOK_RETURN_IF_ERROR(
       work.VisitInstances([&](store::EventStore& log, const StreamId& instance) { search.Check(log, instance); }));
+  search.CheckRemainingTimers();
   return search.Judge(accepted);
 }
 

@@ -21,7 +21,8 @@ from tests.system.random.servers import DATABASE
 from tests.system.random.workload import VICTIM
 
 # These wait until everything works again. All other actions begin during their round's faults.
-AFTER_RECOVERY = ("restore", "restore_database", "damage_replica", "sweep", *REPOSITORY_RESTORES, *MISTAKES)
+AFTER_RECOVERY = ("restore", "restore_database", "damage_replica", "sweep", "migrate_log", *REPOSITORY_RESTORES,
+                  *MISTAKES)
 
 
 class Operator:
@@ -102,6 +103,16 @@ class Operator:
         nodes = self.deployment.nodes if self.deployment.plan.has("replicated") else self.deployment.queries
         with (node := nodes[target % len(nodes)]).stopped():
             node.wipe()
+
+    def migrate_log(self, target: int) -> None:
+        """The service starts on a log that lies directly in `events`. With an odd target, a move was interrupted."""
+        with (node := self.deployment.instance(target)).stopped():
+            folder = node.data_dir / "events" / "0"
+            for number, file in enumerate(sorted(folder.iterdir())):
+                if target % 2 == 0 or number % 2 == 0 or file.name in ("CURRENT", "LOCK"):
+                    file.rename(folder.parent / file.name)
+            if target % 2 == 0:
+                folder.rmdir()
 
     def grow(self, _: int) -> None:
         while self.deployment.spares:

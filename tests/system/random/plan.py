@@ -51,7 +51,7 @@ ACTIONS = RELEASES | MISTAKES | REPOSITORY_RESTORES | {
     "back_up": "", "restore": "", "sweep": "erasure", "rebuild_models": "", "rebuild_tables": "postgres",
     "restore_database": "postgres", "restart": "", "lose_directory": "peers",
     "grow": "replicated", "shrink": "repairs", "replace_volumes": "replicated", "small_volumes": "copies",
-    "damage_replica": "replicated",
+    "damage_replica": "replicated", "migrate_log": "single_log",
 }
 # A plan has the tag on the left if it has one of those on the right.
 IMPLIED = {
@@ -90,6 +90,8 @@ class Plan:
         tags |= {tag for tag, sources in IMPLIED.items() if tags.intersection(sources)}
         if {"single", "topics"} <= tags:
             tags.add("single_publisher")
+        if "single" in tags and "partitions" not in tags:
+            tags.add("single_log")
         if {"listener", "topics"} <= tags:
             tags.add("listener_and_topics")
         return frozenset(tags)
@@ -108,6 +110,7 @@ class Plan:
         impossible = {*self.features, *self.names()} - set(self.possible(needs))
         meanings = {tag: " or ".join(sources) for tag, sources in IMPLIED.items()}
         meanings["single_publisher"] = "topics, with alone or queries"
+        meanings["single_log"] = "alone or queries, without partitions"
         meanings["listener_and_topics"] = "listener and topics"
         return [f"{name} (needs {meanings.get(needs[name], needs[name])})" for name in sorted(impossible)]
 

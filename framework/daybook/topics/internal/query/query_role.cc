@@ -109,7 +109,8 @@ absl::StatusOr<std::size_t> QueryRole::FindPartitions(const app::EngineOptions& 
         absl::StrCat(engine.data_dir, " was built with --events_from=", EventsFromName(saved_->events_from),
                      ". Keep that setting, or use a new --data_dir"));
   }
-  if (!has_models && engine.must_exist) return 1;  // the engine refuses the directory, so there is no need to wait
+  // The engine refuses the directory, so there is no need to wait.
+  if (!has_models && engine.must_exist) return engine.partitions;
   absl::StatusOr<std::size_t> found = DiscoverPartitions();
   if (!found.ok() && options_.assumed_partitions != 0) {
     if (!is_direct()) confirms_partitions_ = true;  // the watch compares those of the command side

@@ -11,7 +11,6 @@ import uuid
 from examples.accounts.demo.client import Client
 from examples.accounts.demo.deployment import Deployment, enter_environment
 from tests.data_fault import data_fault
-from tests.system.service import Service
 
 
 class ApiTest(unittest.TestCase):
@@ -101,14 +100,9 @@ class ApiTest(unittest.TestCase):
         self.assertEqual([(item["type"], item["caller"]) for item in self.support.call("GET", path)["items"]],
                          [("accounts.v1.AccountCreated", "portal"), ("accounts.v1.AccountValidated", "validation")])
 
-    def test_subscribers_need_the_role_only_with_the_setting(self):
+    def test_subscribers_need_the_role(self):
         self.assertEqual(Client([self.instance.http], "dashboard", "*").send("GET", "/events?wait=0")[0], 403)
         self.assertEqual(self.support.send("GET", "/events?wait=0")[0], 200)
-        flags = ["--read_clients_header=X-Read", "--write_clients_header=X-Write", "--roles_header=X-Roles"]
-        flags += [f"--{partner}_url={self.deployment.partner.url}" for partner in ("bank", "validator")]
-        with tempfile.TemporaryDirectory() as folder, Service(sys.argv[1], folder, *flags) as service:
-            caller = {"X-Caller-Identity": "dashboard", "X-Read": "*"}
-            self.assertEqual(service.request("GET", "/events?wait=0", caller)[0], 200)
 
     def test_openapi_describes_the_headers_of_errors(self):
         errors = self.owner.call("GET", "/openapi.json")["paths"]["/accounts"]["post"]["responses"]["default"]

@@ -43,6 +43,13 @@ class AccessTest : public AccessFixture {
     return {{"X-Caller-Identity", "ebo"}, {"X-Read-Clients", read}, {"X-Write-Clients", write}, {"X-Roles", roles}};
   }
 
+  // A caller with another name, who has sent nothing.
+  static Headers Stranger(const std::string& read, const std::string& write) {
+    Headers caller = May(read, write);
+    caller.front().second = "stranger";
+    return caller;
+  }
+
   Reply SendAs(Headers caller, const RouteRequest& request) {
     caller.emplace_back("Idempotency-Key", absl::StrCat("key-", ++keys_));
     if (request.method == "PATCH") caller.emplace_back("If-Match", "*");
@@ -135,7 +142,7 @@ TEST_F(AccessTest, EveryRouteOfAClientRefusesWhoMayNotHaveIt) {
   const daybook::Revision before = RevisionOf(kId);
   int forbidden = 0;
   for (const RouteRequest& request : EveryRoute()) {
-    const Reply reply = SendAs(May(kOtherClientId, kOtherClientId), request);
+    const Reply reply = SendAs(Stranger(kOtherClientId, kOtherClientId), request);
     if (!request.forbids) {
       EXPECT_EQ(reply.status, 200) << request.route << ": " << reply.body;
       continue;
@@ -223,8 +230,8 @@ TEST_F(AccessTest, AnUnknownIdAndAnotherClientsAreTheSame) {
                                      app::CommandIdOfKey(kNamespace, "nobody", "anywhere", "never")};
       unknown.target = "/v1/operations/" + nobodys.Encode();
     }
-    const Reply theirs = SendAs(May(kOtherClientId, kOtherClientId), request);
-    const Reply nobodys = SendAs(May(kOtherClientId, kOtherClientId), unknown);
+    const Reply theirs = SendAs(Stranger(kOtherClientId, kOtherClientId), request);
+    const Reply nobodys = SendAs(Stranger(kOtherClientId, kOtherClientId), unknown);
     EXPECT_EQ(nobodys.status, 403) << request.route << ": " << nobodys.body;
     EXPECT_EQ(absl::StrReplaceAll(nobodys.body, {{unknown.target, request.target}}), theirs.body) << request.route;
     EXPECT_EQ(SendAs(May("*", "*"), unknown).status, 404) << "who may have every client may know that there is none";
@@ -246,7 +253,9 @@ TEST_F(AccessTest, AMoveAtBosTakesTheBeneficiaryToTheOtherCaller) {
   EXPECT_EQ(GetAs(new_caller, path).status, 200);
   EXPECT_EQ(SendAs(old_caller, {"PUT", "", path + "/aliases/other", ""}).status, 403);
   EXPECT_EQ(SendAs(new_caller, {"PUT", "", path + "/aliases/other", ""}).status, 200);
-  EXPECT_EQ(Send("PUT", path + "/aliases/acme", keyed).status, 403) << "a stored outcome shows another client's now";
+  const Reply retried = Send("PUT", path + "/aliases/acme", keyed);
+  EXPECT_EQ(retried.status, 202) << "its sender gets the outcome, but not the other client's beneficiary";
+  EXPECT_THAT(retried.body, ::testing::Not(HasSubstr(kOtherClientId)));
   EXPECT_EQ(At(GetAs(old_caller, absl::StrCat("/v1/clients/", kClientId, "/beneficiaries")).body, "/items"), "[]");
 }
 
@@ -287,11 +296,11 @@ TEST_F(AccessTest, WhoMayWriteAndNotReadIsToldWhatBecameOfItAndNoMore) {
   EXPECT_THAT(reply.body, ::testing::Not(HasSubstr("Iberia")));
   const std::string operation(reply.Header("Operation-Location"));
   EXPECT_EQ(GetAs(May("", kClientId), operation).status, 200);
-  EXPECT_EQ(GetAs(May(kClientId, ""), operation).status, 200);
-  EXPECT_EQ(GetAs(May("", ""), operation).status, 403);
+  EXPECT_EQ(GetAs(May("", ""), operation).status, 200) << "it belongs to its sender";
+  EXPECT_EQ(GetAs(Stranger(kClientId, kClientId), operation).status, 403);
 }
 
-TEST_F(AccessTest, AnOperationThatLeftNoBeneficiaryIsForWhoMayHaveEveryClient) {
+TEST_F(AccessTest, ARejectedOperationIsForItsSenderAndForCallersWithEveryClient) {
   std::string body = kAcme;
   body = absl::StrReplaceAll(body, {{"ES9121000418450200051332", "ES0021000418450200051332"}});
   const Reply refused =
@@ -301,9 +310,10 @@ TEST_F(AccessTest, AnOperationThatLeftNoBeneficiaryIsForWhoMayHaveEveryClient) {
                                       absl::StrCat("key-", keys_));
   const std::string operation =
       absl::StrCat("/v1/operations/", app::OperationId{engine_->partition().options().partition, id}.Encode());
-  EXPECT_EQ(GetAs(May(kClientId, kClientId), operation).status, 403);
-  EXPECT_EQ(GetAs(May("*", ""), operation).status, 200);
-  EXPECT_EQ(GetAs(May("", "*"), operation).status, 200);
+  EXPECT_EQ(GetAs(May(kClientId, kClientId), operation).status, 200);
+  EXPECT_EQ(GetAs(Stranger(kClientId, kClientId), operation).status, 403);
+  EXPECT_EQ(GetAs(Stranger("*", ""), operation).status, 200);
+  EXPECT_EQ(GetAs(Stranger("", "*"), operation).status, 200);
 }
 
 TEST_F(AccessTest, APurgedBeneficiaryIsNobodysAgain) {

@@ -189,9 +189,11 @@ TEST_F(GrpcAccessTest, WithoutListsTwoIdentitiesAreRefusedToo) {
 TEST_F(GrpcAccessTest, EveryMethodOnAClientRefusesWhoMayNotHaveIt) {
   const std::string operation = AnOperation();
   const daybook::Revision before = RevisionOf(kId);
+  Metadata stranger = May(kOtherClientId, kOtherClientId);
+  stranger.front().second = "stranger";  // an operation belongs to the name that sent it
   for (const MethodDescriptor* method : EveryMethod()) {
     const auto request = RequestFor(*method, operation);
-    const ::grpc::Status status = Call(*method, *request, May(kOtherClientId, kOtherClientId));
+    const ::grpc::Status status = Call(*method, *request, stranger);
     if (method->name() == "ListRequirements") {  // no client's
       EXPECT_EQ(status.error_code(), ::grpc::StatusCode::INVALID_ARGUMENT);
       continue;

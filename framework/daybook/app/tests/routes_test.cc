@@ -333,9 +333,13 @@ TEST_F(RoutesTest, AnExpiredKeyIsNewAlthoughItsResourceHasMovedToAnotherClient) 
   const auto post = [&] {
     return Send("POST", "/clients/ACME/parcels", As("ACME", {{"Idempotency-Key", "k"}}), R"({"to":"Riga"})").status;
   };
-  EXPECT_EQ(post(), 403) << "a retry creates nothing";
-  LetKeysExpire();
+  const Position before = engine_->store().DurableWatermark();
   EXPECT_EQ(post(), 202);
+  EXPECT_EQ(engine_->store().DurableWatermark(), before) << "a retry creates nothing";
+  LetKeysExpire();
+  const Position expired = engine_->store().DurableWatermark();
+  EXPECT_EQ(post(), 202);
+  EXPECT_GT(engine_->store().DurableWatermark(), expired);
 }
 
 TEST_F(RoutesTest, AValueThatMakesATagTooLongIsTheCallersMistake) {

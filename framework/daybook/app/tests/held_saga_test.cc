@@ -273,7 +273,10 @@ TEST_P(CrossingWorkTest, ATimerThatIsNotStoredYetIsNamedToo) {
   ASSERT_EQ(Start(WithTimers().AcrossOwners()), "OK");
   OpenAccount("a", "acme", "a");
   OpenAccount("b", "other", "a");
-  ASSERT_TRUE(testing::Eventually([&] { return RevisionOf("a") == Revision(3); }));
+  ASSERT_TRUE(testing::Eventually([&] {
+    clock_.Advance(absl::Milliseconds(1));
+    return RevisionOf("a") == Revision(3);
+  }));
   ASSERT_THAT(engine_->processes().KeysWithDeadlines("enabling"), ::testing::IsEmpty());
   EXPECT_THAT(Plan(WithTimers()), HasSubstr("1 waiting: enabling/b to account/a)"));
   EXPECT_THAT(Start(WithTimers()), HasSubstr("1 waiting: enabling/b to account/a)"));

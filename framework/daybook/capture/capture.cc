@@ -67,7 +67,6 @@ class CaptureInApp final : public app::Extension {
 
  private:
   absl::Status Check() const;
-  absl::Status NeedsBoth() const;
   bool captures() const { return !instance_.empty() || !live_.sources.empty(); }
   absl::Status StartFile(app::Engine& engine, app::Host& host) const;
   absl::Status StartLive(app::Engine& engine, app::Host& host) const;
@@ -105,9 +104,11 @@ absl::Status CaptureInApp::ReadSettings(const app::Settings& settings) {
   gateway_.reset();
   if (settings.roles.Has(kGateway)) {
     DAYBOOK_ASSIGN_OR_RETURN(gateway_, internal::ReadGatewayRole(live_, settings));
+  } else if (!dry_run_) {
+    DAYBOOK_RETURN_IF_ERROR(internal::CheckIsNoGatewayDirectory(settings.data_dir));
   }
-  others_use_brokers_ =
-      settings.roles.Has(kConsumer) || settings.roles.Has(kPublisher) || settings.roles.Has(kTopicListener);
+  others_use_brokers_ = settings.roles.Has(kConsumer) || settings.roles.Has(kPublisher) ||
+                        settings.roles.Has(kTopicListener) || settings.roles.Has(kCluster);
   if (settings.continuous_backup && !records_.empty() && !dry_run_) {
     return absl::InvalidArgumentError(
         absl::StrCat("--continuous_backup cannot be combined with ", Setting("records"),
@@ -129,7 +130,7 @@ absl::Status CaptureInApp::Check() const {
     return absl::InvalidArgumentError(absl::StrCat("--missing_rows needs ", Setting("instance"), " or ",
                                                    Setting("sources"), ", with the same value as the service"));
   }
-  if (live && kafka_.brokers.empty()) return NeedsBoth();
+  if (live && kafka_.brokers.empty()) return absl::InvalidArgumentError(Setting("sources") + " needs --kafka_brokers");
   if (live && !instance_.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(Setting("sources"), " (live topics) and ", Setting("instance"),
                                                    " (a file) are mutually exclusive"));
@@ -152,17 +153,17 @@ std::optional<absl::Status> CaptureInApp::RunInstead(const App& app, const app::
       database_, live_.sources, missing_rows_, [this] { return bus::OpenKafkaBus(kafka_); }, std::cout);
 }
 
-absl::Status CaptureInApp::NeedsBoth() const {
-  return absl::InvalidArgumentError(absl::StrCat("live topics need both --kafka_brokers and ", Setting("sources")));
-}
-
 absl::Status CaptureInApp::Configure(app::EngineOptions& options, app::Host& /*host*/) {
-  return captures() ? internal::CheckIsNoGatewayDirectory(options.data_dir) : absl::OkStatus();
+  if (captures() || others_use_brokers_ || options.shared_log != nullptr || kafka_.brokers.empty())
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--kafka_brokers is set, but no role uses it. Add ", Setting("sources"),
+      " to capture a database, "
+      "--consume_commands and --publish_events for a command service, or --queries_only for a query service"));
 }
 
 absl::Status CaptureInApp::Start(app::Engine& engine, app::Host& host) {
-  if (!captures())
-    return engine.is_shared() || others_use_brokers_ || kafka_.brokers.empty() ? absl::OkStatus() : NeedsBoth();
+  if (!captures()) return absl::OkStatus();
   if (engine.is_shared()) {  // through a program's own SharedLog, which declares no role
     return absl::InvalidArgumentError(
         absl::StrCat("a cluster cannot capture a database: run `", database_.service, " --gateway_only` beside it"));

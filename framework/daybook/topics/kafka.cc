@@ -9,6 +9,8 @@
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/store/internal/data_layout.h"
+#include "daybook/store/internal/history_file.h"
 #include "daybook/topics/internal/hosted_bus.h"
 #include "daybook/topics/internal/publish/command_role.h"
 #include "daybook/topics/internal/publish/publishing.h"
@@ -41,6 +43,15 @@ void DeclareKafkaRoles(app::internal::ProcessRoles& roles) {
   if (FlagValue(FLAGS_events_from) != "topics") roles.Declare(kQueryOption, SettingName("events_from"));
   roles.DeclareIfSet(kQueryOption, "events_topics");
   roles.DeclareIfSet(kQueryOption, "cursor_secret_file");
+}
+
+// The history file of a service that has lost its log still names that log.
+bool IsQueryDirectory(const std::string& data_dir) {
+  if (data_dir.empty() || app::PartitionsIn(data_dir) != 0) return false;
+  if (internal::QuerySourceFile::Read(data_dir)) return true;
+  const absl::StatusOr<store::internal::HistoryFile> history = store::internal::ReadHistoryFile(data_dir);
+  return history.ok() && history->identity != 0 && history->logs.empty() &&
+         app::HasLog({.path = data_dir}, store::internal::kReadModelsFolder);
 }
 
 class KafkaExtension final : public app::Extension {
@@ -115,8 +126,7 @@ class KafkaExtension final : public app::Extension {
 
   absl::Status CheckCommandSide(const app::Settings& settings) const {
     const internal::TopicStagesOptions& stages = settings_.role.stages;
-    if (!settings.data_dir.empty() && app::PartitionsIn(settings.data_dir) == 0 &&
-        internal::QuerySourceFile::Read(settings.data_dir)) {
+    if (IsQueryDirectory(settings.data_dir)) {
       return absl::InvalidArgumentError(
           settings.data_dir + " belongs to a query service. Add --queries_only, or choose another --data_dir");
     }

@@ -164,13 +164,15 @@ class IntakeTest(ArchiveCase):
         self.until(lambda: sorted(self.ids()) == ["later", "read"])
 
     def test_a_caller_needs_the_rights_to_all_clients(self):
-        self.archive.settings |= {"read_clients_header": "X-Read", "write_clients_header": "X-Write"}
+        self.archive.settings |= {"read_clients_header": "X-Read", "write_clients_header": "X-Write",
+                                  "roles_header": "X-Roles"}
         self.send([self.event(subject="s")])
         self.archive.start()
         for method, path, body in (("GET", "/archive", None), ("GET", "/events", None),
                                    ("PUT", "/replays/a", {"topic": self.target, "per_second": 1}),
                                    ("POST", "/erasures", {"source": "/shop", "subject": "s"})):
             for clients, statuses in (("acme", [403]), ("*", [200, 202])):
-                headers = {"X-Caller-Identity": "ops", "X-Read": clients, "X-Write": clients, "Idempotency-Key": "k"}
+                headers = {"X-Caller-Identity": "ops", "X-Read": clients, "X-Write": clients, "Idempotency-Key": "k",
+                           "X-Roles": "archive-replay,archive-erase"}
                 response = web.ask(f"http://{self.archive.http}{path}", method, body, headers=headers)
                 self.assertIn(response.status, statuses, f"{path}: {response}")

@@ -33,7 +33,7 @@ CREATE = f"/v1/clients/{CLIENT}/beneficiaries"
 PAYEE = {"name": "Acme", "type": "business"}
 ACCESS = ["--read_clients_header=x-read", "--write_clients_header=x-write"]
 CALLER = {"x-caller-identity": "ana", "x-read": CLIENT, "x-write": CLIENT}
-STRANGER = {"x-read": "EBPCLI000007", "x-write": "EBPCLI000007"}
+STRANGER = {"x-caller-identity": "eve", "x-read": "EBPCLI000007", "x-write": "EBPCLI000007"}
 EVERY_CLIENT = {"x-read": "*", "x-write": "*"}
 WAIT = {"Prefer": "wait=60"}
 TIMES = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z")

@@ -176,10 +176,10 @@ class LockedDownTest(unittest.TestCase):
         self.kafka.create([(TABLE, 1, {})])
         self.add_clients()
         command, gateway = self.start("command"), self.start("gateway")
-        self.start("query")
         self.wait_named("command", "right Create on topic")
         self.assertIn("--replication-factor 3", readiness(command))
         self.assertEqual(len(self.kafka.create_as_advised(readiness(command))), 10)
+        self.start("query")  # it waits for its topics
         self.wait("only the owner topic is missing", lambda: readiness(gateway).count("--topic") == 1)
         self.assertEqual(self.kafka.create_as_advised(readiness(gateway)), ["beneficiary-gateway.owner"])
         self.restore()
@@ -221,8 +221,6 @@ class LockedDownTest(unittest.TestCase):
 
         self.kafka.grant_only([])
         self.add_clients()
-        self.assertEqual(self.running["query"].stop(60), 0)
-        self.start("query")
         for user in self.running:
             self.wait_named(user, "needs the right")
         self.restore()

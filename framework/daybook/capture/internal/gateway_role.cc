@@ -66,6 +66,10 @@ absl::Status CheckGatewayOptions(const LiveGatewayOptions& live) {
   return absl::OkStatus();
 }
 
+bool HoldsService(const std::string& data_dir) {
+  return app::PartitionsIn(data_dir) > 0 || app::HasLog({.path = data_dir}, store::internal::kReadModelsFolder);
+}
+
 absl::Status Replay(const GatewayRole& role, std::ostream& out) {
   const std::string& topic = role.replay_dead_letters;
   const std::vector<Source>& sources = role.live.sources;
@@ -153,6 +157,12 @@ absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live, const app::
 
 absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings, std::ostream& out) {
   if (!role.replay_dead_letters.empty()) return Replay(role, out);
+  if (HoldsService(settings.data_dir)) {
+    return absl::FailedPreconditionError(
+        settings.data_dir +
+        " holds a log or read models, which would miss the changes that a gateway reads. Remove "
+        "--gateway_only, or give the gateway its own --data_dir, and move the folders gateway-* there");
+  }
   const app::DataWait wait = {
       settings.wait_for_data ? settings.data_dir : "", settings.edges.admin_address, {}, settings.edges.admin_tls};
   absl::Status refusal;
@@ -163,13 +173,11 @@ absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Se
 }
 
 absl::Status CheckIsNoGatewayDirectory(const std::string& data_dir) {
-  if (app::PartitionsIn(data_dir) > 0 || app::HasLog({.path = data_dir}, store::internal::kReadModelsFolder)) {
-    return absl::OkStatus();
-  }
+  if (HoldsService(data_dir)) return absl::OkStatus();
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(data_dir, error)) {
     if (!entry.path().filename().string().starts_with(kRowsFolderPrefix)) continue;
-    return absl::FailedPreconditionError(
+    return absl::InvalidArgumentError(
         data_dir +
         " has captured rows but no log, so it belongs to a gateway. Add --gateway_only, or choose another "
         "--data_dir");

@@ -29,10 +29,11 @@ void DeclareGatewayRole(app::Settings& settings);
 absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live, const app::Settings& settings);
 
 // Serves until a signal ends the process, or resends the dead letters and prints the result.
+// kFailedPrecondition: the directory belongs to another role.
 absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings, std::ostream& out);
 
-// Refuses a gateway's directory for a service that captures into its own log. That service would move the gateway's
-// positions past changes that never reach the command topics.
+// Refuses a gateway's directory for any other role. A service that captured there would move the gateway's positions
+// past changes that never reach the command topics.
 absl::Status CheckIsNoGatewayDirectory(const std::string& data_dir);
 
 }  // namespace daybook::capture::internal

@@ -99,7 +99,8 @@ TEST_F(CaptureTest, BrokersAreAcceptedIfAnyRoleUsesThem) {
   const std::vector<std::string> only_brokers = {
       "--depot_records=", "--instance=", "--sources=", "--kafka_brokers=127.0.0.1:1"};  // never contacted
   ASSERT_EQ(Parse(only_brokers), absl::OkStatus());
-  EXPECT_THAT(app_.Start(settings_).status().ToString(), HasSubstr("need both --kafka_brokers and --sources"));
+  EXPECT_THAT(app_.Start(settings_).status().ToString(), HasSubstr("no role uses it. Add --sources"));
+  EXPECT_FALSE(std::filesystem::exists(settings_.data_dir + "/events"));
   settings_.roles.Declare(app::internal::ProcessRole::kTopicListener, "listen_topics");
   ASSERT_EQ(Parse(only_brokers), absl::OkStatus());
   EXPECT_EQ(app_.Start(settings_).status(), absl::OkStatus());
@@ -122,9 +123,22 @@ TEST_F(CaptureTest, AGatewayRefusesWhatNeedsALogAndNamesWhatItLacks) {
 TEST_F(CaptureTest, TheDirectoryOfAGatewayNeedsItsFlag) {
   const absl::FlagSaver saved;
   std::filesystem::create_directories(settings_.data_dir + "/gateway-north");
-  ASSERT_EQ(Parse({"--depot_records=", "--instance=north", "--sources="}), absl::OkStatus());
-  EXPECT_THAT(app_.Start(settings_).status().ToString(), HasSubstr("Add --gateway_only"));
-  EXPECT_FALSE(std::filesystem::exists(settings_.data_dir + "/events"));
+  for (const char* const instance : {"--instance=north", "--instance="}) {
+    EXPECT_THAT(Parse({"--depot_records=", instance, "--sources="}).ToString(), HasSubstr("Add --gateway_only"));
+  }
+}
+
+TEST_F(CaptureTest, AGatewayRefusesTheDirectoryOfAService) {
+  const absl::FlagSaver saved;
+  ASSERT_TRUE(app_.Open({.data_dir = settings_.data_dir}).ok());
+  const auto gateway = Capture(Depot());
+  ASSERT_EQ(Parse({"--gateway_only", "--depot_records=", "--instance=", "--sources=north:depot",
+                   "--kafka_brokers=127.0.0.1:1"}),  // never contacted
+            absl::OkStatus());
+  gateway->AdjustSettings(app_, settings_);
+  ASSERT_EQ(gateway->ReadSettings(settings_), absl::OkStatus());
+  EXPECT_THAT(gateway->RunInstead(app_, settings_).value_or(absl::OkStatus()).ToString(),
+              HasSubstr("give the gateway its own --data_dir"));
 }
 
 TEST_F(CaptureTest, SettingsThatDoNotFitAreNamedAsTheProgramHasThem) {

@@ -10,6 +10,7 @@
 #include "daybook/app/ticks.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/memory_bus.h"
+#include "daybook/store/internal/history_file.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/forwarding_bus.h"
 #include "daybook/topics/internal/publish/recovery.h"
@@ -346,6 +347,18 @@ TEST(KafkaSettingsTest, TheDirectoryOfAQueryServiceNeedsItsFlag) {
   const absl::Status read =
       TabsAndAccounts().With(topics::Kafka()).ReadExtensionSettings(app::Settings::ForTests(directory.path()));
   EXPECT_THAT(read.ToString(), HasSubstr("Add --queries_only"));
+}
+
+TEST(KafkaSettingsTest, AQueryServiceWithoutASourceFileIsToldFromALostLog) {
+  const testing::TemporaryDirectory directory;
+  const auto read = [&] {
+    return TabsAndAccounts().With(topics::Kafka()).ReadExtensionSettings(app::Settings::ForTests(directory.path()));
+  };
+  ASSERT_TRUE(TabsAndAccounts().Open({.data_dir = directory.path()}).ok());
+  std::filesystem::remove_all(directory.path() + "/events");
+  EXPECT_EQ(read(), absl::OkStatus()) << "the start explains the loss";
+  ASSERT_EQ(store::internal::WriteHistoryFile(directory.path(), {.identity = 7}), absl::OkStatus());
+  EXPECT_THAT(read().ToString(), HasSubstr("Add --queries_only"));
 }
 
 TEST(KafkaSettingsTest, WithoutSettingsItDoesNothing) {

@@ -73,6 +73,12 @@ absl::Status CompleteRoutes(PublishingOptions& options) {
   return absl::OkStatus();
 }
 
+// A process manager that is turned off, and has never run on this log, has stored nothing.
+bool HasProcessEvents(const PublishingOptions& options) {
+  if (options.engine == nullptr) return std::ranges::any_of(options.aggregates, IsProcessAggregate);
+  return !options.engine->processes().Names().empty() || !options.engine->disabled_processes().empty();
+}
+
 }  // namespace
 
 std::vector<bus::TopicSpec> PublishedTopics(const std::vector<bus::EventRoute>& routes, std::size_t partitions,
@@ -209,8 +215,8 @@ bus::internal::PublisherRole Publishing::Impl::RoleOf(std::size_t number) {
   for (const app::internal::AggregatePart& part : options.aggregates) {
     if (!part.public_types.empty()) role.public_categories.push_back(part.category);
   }
-  role.is_recoverable = partitions.size() == 1 && options.journal.empty() && role.public_categories.empty() &&
-                        std::none_of(options.aggregates.begin(), options.aggregates.end(), IsProcessAggregate);
+  role.is_recoverable =
+      partitions.size() == 1 && options.journal.empty() && role.public_categories.empty() && !HasProcessEvents(options);
   if (options.engine != nullptr) {
     const PartitionId id(static_cast<std::uint32_t>(number));
     role.filter = erasure::internal::NewPublisherFilter(*options.engine, options.aggregates, id);

@@ -158,7 +158,9 @@ def pairs_of(plan: Plan) -> set[tuple[str, str]]:
 
 def possible_pairs() -> set[tuple[str, str]]:
     pairs: set[tuple[str, str]] = set()
-    for layout in LAYOUTS:
-        full = Plan(0, layout, tuple(Plan(0, layout, tuple(FEATURES)).possible(FEATURES)))
+    # A single log rules out partitions.
+    for layout, omitted in itertools.product(LAYOUTS, ("", "partitions")):
+        offered = {name: needed for name, needed in FEATURES.items() if name != omitted}
+        full = Plan(0, layout, tuple(Plan(0, layout, tuple(offered)).possible(offered)))
         pairs.update(itertools.product((layout, *full.features), full.possible(FAULTS | ACTIONS)))
     return pairs

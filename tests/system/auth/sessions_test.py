@@ -31,6 +31,8 @@ class Provider(http.server.BaseHTTPRequestHandler):
         form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
         if self.server.is_down:
             return self.respond(503, {})
+        if ("Authorization" in self.headers) == ("client_id" in form):  # a client names itself exactly once
+            return self.respond(401, {"error": "invalid_request"})
         if "code" in form:
             is_valid = form["code"] == base64url(hashlib.sha256(form["code_verifier"].encode()).digest())
         else:
@@ -103,6 +105,14 @@ class SessionsTest(AuthCase):
         browser.send(other, "DELETE /console/session")
         self.assertEqual([copy.read(other) for copy in copies], [401, 401])
         self.assertIn("prompt=login", browser.send(other, "GET /console/login").headers["Location"])
+
+    def test_a_confidential_client_signs_in_renews_and_revokes(self):
+        (self.folder / "secret").write_text("a-secret\n")
+        flags = (self.shared, f"--oidc_console_secret_file={self.folder}/secret")
+        browser, later = Cookies().sign_in(self.console(*flags)), self.console(*flags)
+        self.assertEqual(browser.read(later), 200)
+        browser.send(later, "DELETE /console/session")
+        self.assertEqual(self.refresh_tokens, {})
 
     def test_a_sign_out_reaches_other_instances_and_later_processes(self):
         one, other = self.console(self.shared), self.console(self.shared)

@@ -156,7 +156,8 @@ void ConsoleClient::Revoke(const std::string& token, absl::AnyInvocable<void(abs
 void ConsoleClient::Post(std::string Issuer::Endpoints::*endpoint, FormFields form, http::Client::Callback done) {
   const absl::StatusOr<Issuer::Endpoints> endpoints = issuer_.endpoints();
   if (!endpoints.ok()) return done(endpoints.status());
-  form.emplace("client_id", options_.console_client);
+  // Some providers take a client_id beside HTTP Basic for a second set of credentials, and refuse it.
+  if (secret_ == nullptr) form.emplace("client_id", options_.console_client);
   http::ClientRequest request = {.method = http::Method::kPost,
                                  .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
                                  .body = EncodeForm(form)};

@@ -134,6 +134,17 @@ void CaughtUpComesWithTheEnd(BusUnderTest& bus) {
   EXPECT_OK(consumer->health());
 }
 
+// A busy partition never has an empty read.
+void CaughtUpComesWithTheLastRecord(BusUnderTest& bus) {
+  const std::string topic = bus.Topic();
+  bus.Send(topic, Numbers(10));
+  auto consumer = bus.Reader({topic});
+  EXPECT_EQ(Read(*consumer, 9).size(), 9u);
+  EXPECT_FALSE(consumer->CaughtUp());
+  EXPECT_EQ(Read(*consumer, 1).size(), 1u);
+  EXPECT_TRUE(consumer->CaughtUp());
+}
+
 void AnOffsetThatIsGoneIsNamedAndNothingIsRead(BusUnderTest& bus) {
   const std::string topic = bus.Topic();
   bus.Send(topic, Numbers(10));
@@ -315,6 +326,7 @@ std::vector<BusCase> BusPositionCases() {
           {"ATopicMadeLaterIsReadFromItsFirstRecord", ATopicMadeLaterIsReadFromItsFirstRecord},
           {"PartitionsAddedLaterAreReadFromTheirFirstRecord", PartitionsAddedLaterAreReadFromTheirFirstRecord},
           {"CaughtUpComesWithTheEnd", CaughtUpComesWithTheEnd},
+          {"CaughtUpComesWithTheLastRecord", CaughtUpComesWithTheLastRecord},
           {"AnOffsetThatIsGoneIsNamedAndNothingIsRead", AnOffsetThatIsGoneIsNamedAndNothingIsRead},
           {"AReaderThatRetentionOvertakesIsToldSo", AReaderThatRetentionOvertakesIsToldSo},
           {"ATopicMadeAnewIsNotTakenForTheOldOne", ATopicMadeAnewIsNotTakenForTheOldOne},

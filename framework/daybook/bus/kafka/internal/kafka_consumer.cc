@@ -320,8 +320,32 @@ absl::StatusOr<RecordBatch> KafkaConsumer::PollNow(const PollOptions& options) {
     return RecordBatch();
   }
   client_->SayReachable();
+  if (!was_caught_up) NoteEndsIn(batch);
   batch.memory->client = client_;
   return batch.Finish();
+}
+
+// librdkafka reports the end only after a fetch without records, which a busy partition may never have.
+void KafkaConsumer::NoteEndsIn(const Gathered& batch) {
+  absl::MutexLock lock(&mu_);
+  for (const MessageHandle& message : batch.memory->messages) {
+    const char* const topic = rd_kafka_topic_name(message->rkt);
+    State* const state = Find(topic, message->partition);
+    if (state == nullptr || state->was_at_end || state->next != Offset(message->offset + 1)) continue;
+    std::int64_t low = 0;
+    std::int64_t high = 0;  // as of the fetch that brought the message, or a later one
+    const rd_kafka_resp_err_t error =
+        rd_kafka_get_watermark_offsets(client_->get(), topic, message->partition, &low, &high);
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR && high == state->next.value()) NoteAtEnd(*state);
+  }
+}
+
+void KafkaConsumer::NoteAtEnd(State& state) {
+  state.was_at_end = true;
+  is_caught_up_ = std::all_of(states_.begin(), states_.end(), [](const auto& of_topic) {
+    return std::all_of(of_topic.second.begin(), of_topic.second.end(),
+                       [](const std::optional<State>& s) { return !s.has_value() || s->was_at_end; });
+  });
 }
 
 void KafkaConsumer::Take(MessageHandle message, Gathered& batch) {
@@ -385,11 +409,7 @@ void KafkaConsumer::TakeError(const rd_kafka_message_t& message) {
       NoteRead(partition.topic, message.partition);
       state->next = std::max(state->next, Offset(message.offset));
       state->end = Offset(message.offset);
-      state->was_at_end = true;
-      is_caught_up_ = std::all_of(states_.begin(), states_.end(), [](const auto& of_topic) {
-        return std::all_of(of_topic.second.begin(), of_topic.second.end(),
-                           [](const std::optional<State>& s) { return !s.has_value() || s->was_at_end; });
-      });
+      NoteAtEnd(*state);
       return;
     case RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET:
     case RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE:

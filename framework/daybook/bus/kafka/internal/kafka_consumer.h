@@ -82,6 +82,8 @@ class KafkaConsumer : public Consumer, public Interruptible {
   // One message or error from librdkafka into `batch`.
   void Take(MessageHandle message, Gathered& batch);
   void TakeError(const rd_kafka_message_t& message);
+  void NoteEndsIn(const Gathered& batch) ABSL_LOCKS_EXCLUDED(mu_);
+  void NoteAtEnd(State& state) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool IsStaleOffsetError(const rd_kafka_message_t& message);
   absl::StatusOr<std::int32_t> AskCount(const std::string& topic, std::span<const Start> expected,
                                         absl::Duration timeout) const;

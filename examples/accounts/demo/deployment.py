@@ -129,14 +129,16 @@ class Deployment(contextlib.ExitStack):
         for partner in ("validator", "bank"):
             flags += [f"--{partner}_url={self.partner.url}", f"--{partner}_timeout=500ms"]
         if brokers:
-            flags += [f"--kafka_brokers={brokers}", "--publish_events"]
+            flags += [f"--kafka_brokers={brokers}", "--publish_events", "--events_retention=21d",
+                      "--dead_letter_retention=21d"]
         if self.postgres:
             flags.append(f"--postgres_url={self.postgres.url()}")
         ports = free_ports(4 * count)
         self.instances = []
         for number in range(1, count + 1):
             cluster = ["--cluster=accounts.journal", f"--cluster_address={HOST}:{ports.pop()}", "--partitions=4",
-                       "--cluster_replication=1", "--cluster_session_timeout=2s"] if count > 1 else []
+                       "--cluster_replication=1", "--cluster_session_timeout=2s",
+                       "--cluster_retention=21d"] if count > 1 else []
             self.instances.append(Instance(binary, folder / f"instance-{number}", ports, flags + cluster))
             self.callback(self.instances[-1].kill)
         for instance in self.instances:

@@ -8,13 +8,13 @@ daybook_module(app
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
           internal/declaration_checks.h internal/erased_data.h internal/roles.h schedule.h ticks.h
-          admin_protection.h query.h internal/query_part.h
+          admin_protection.h ports.h query.h internal/query_part.h
   SOURCES admission.cc answers.cc app.cc app_every.cc app_main.cc batch.cc build_id.cc caller.cc checkpoints.cc
           conditions.cc data_directory.cc data_wait.cc edge_settings.cc edges.cc engine.cc extension.cc first_load.cc
           health_watch.cc history.cc host.cc identifiers.cc json_calls.cc key_reuse.cc long_reads.cc operation.cc
           parked_letters.cc pipeline.cc process_watch.cc read_model_status.cc schedule.cc schemas.cc settings.cc
           settings_for_tests.cc ticks.cc tracing.cc verify.cc write_head.cc app_start.cc embedded.cc
-          embedded_calls.cc admin_settings.cc
+          embedded_calls.cc admin_settings.cc ports.cc
           internal/metrics/answer_metrics.cc internal/metrics/lag_board.cc internal/metrics/partition_metrics.cc
           internal/metrics/process_metrics.cc
           internal/json/canonical_json.cc internal/json/json_fields.cc internal/json/json_text.cc
@@ -48,7 +48,7 @@ daybook_module(app
           internal/engine/local_log.cc internal/engine/log_backend.cc internal/engine/remote_log.cc
           internal/engine/replicated_log.cc internal/engine/stored_log.cc internal/engine/engine_core.cc
           internal/startup/assembly.cc internal/startup/listeners.cc internal/startup/model_lineage.cc
-          internal/startup/model_records.cc
+          internal/startup/model_records.cc internal/startup/new_store.cc internal/startup/erasure_rule.cc
           internal/startup/model_rebuilds.cc internal/startup/row_schemas.cc internal/startup/schema_check.cc
           internal/startup/schema_changes.cc internal/startup/schema_version.cc internal/startup/scratch_copy.cc
           internal/startup/startup_probes.cc internal/startup/core_count.cc

@@ -12,6 +12,8 @@
 #include "daybook/app/internal/api/access_checks.h"
 #include "daybook/app/internal/api/authentication.h"
 #include "daybook/app/internal/startup/assembly.h"
+#include "daybook/app/internal/startup/erasure_rule.h"
+#include "daybook/app/internal/startup/new_store.h"
 #include "daybook/app/internal/startup/store_repair.h"
 #include "daybook/app/internal/upgrade/waiting_work.h"
 #include "daybook/app/lag_board.h"
@@ -25,6 +27,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/observe/private_files.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/log_folder.h"
 
 namespace daybook {
@@ -37,6 +40,7 @@ app::EngineOptions EngineOptionsOf(const app::Settings& settings) {
   app::EngineOptions options;
   options.data_dir = settings.data_dir;
   options.must_exist = settings.must_exist;
+  options.needs_init = app::internal::NeedsInit(settings);
   options.process_inline_share = settings.process_inline_share;
   options.outcome_retention = settings.outcome_retention;
   options.partitions = settings.partitions;
@@ -187,6 +191,7 @@ absl::Status Assembly::CheckRules() const {
 absl::Status Assembly::StartAccessControl() {
   app::EdgeSettings& edges = settings.edges;
   app::internal::EnableAuthentication(parts, edges.admission);
+  DAYBOOK_RETURN_IF_ERROR(app::internal::CheckPorts(parts, extensions, edges));
   DAYBOOK_RETURN_IF_ERROR(app::internal::StartAuthentication(edges, host));
   DAYBOOK_RETURN_IF_ERROR(app::internal::CheckAccess(parts, edges));
   if (edges.admission.authentication) app::internal::ReserveProcessNames(parts, *edges.admission.authentication);
@@ -197,11 +202,13 @@ absl::Status Assembly::Start() {
   DAYBOOK_RETURN_IF_ERROR(parts.mistake);
   DAYBOOK_RETURN_IF_ERROR(StartAccessControl());
   DAYBOOK_RETURN_IF_ERROR(CheckRules());
+  DAYBOOK_RETURN_IF_ERROR(app::internal::CheckErasureRule(parts, extensions));
   DAYBOOK_RETURN_IF_ERROR(host.ServeProbes(settings.edges.admin_address));
   Extensions active = extensions;
   if (std::ranges::any_of(active, [](const auto& extension) { return extension->RunsInQueryService(); })) {
     std::erase_if(active, [](const auto& other) { return !other->RunsInQueryService() && !other->RunsEverywhere(); });
   }
+  DAYBOOK_RETURN_IF_ERROR(store::internal::CheckCopyIsFinished(settings.data_dir));  // before an extension writes
   DAYBOOK_RETURN_IF_ERROR(store::internal::MoveLogIntoPartitionFolder(settings.data_dir));
   DAYBOOK_RETURN_IF_ERROR(StartEngine(active));
   host.NoteStartStep("starting the extensions and listeners");
@@ -211,13 +218,6 @@ absl::Status Assembly::Start() {
   app::internal::AddConsoleRoutes(parts, *engine, host);
   DAYBOOK_RETURN_IF_ERROR(host.ServeAdmin(settings.edges.admin_address));
   DAYBOOK_ASSIGN_OR_RETURN(const app::internal::PublicAddresses bound, StartEdges());
-  for (const std::string& address : app::internal::OpenAddresses(parts, settings.edges)) {
-    Log(LogLevel::kWarning,
-        "everyone who can reach this address may read and write all data: listen on loopback, authenticate callers, or "
-        "put a proxy in front "
-        "and set --read_clients_header and --write_clients_header",
-        {{"address", address}});
-  }
   // Called first, while the edges still take requests, so that none is refused.
   host.AtStop([this] { engine->Leave(); });
   host.NoteStarted();
@@ -234,6 +234,7 @@ absl::Status Assembly::Start() {
 app::Settings app::internal::AdjustedSettings(const App& app, const Extensions& extensions, app::Settings settings) {
   EnableAuthentication(app.parts(), settings.edges.admission);
   for (const auto& extension : extensions) extension->AdjustSettings(app, settings);
+  if (settings.init) settings.roles.Declare(ProcessRole::kInit, "init");
   if (settings.verify) settings.roles.Declare(ProcessRole::kVerify, "verify");
   if (settings.print_access) settings.roles.Declare(ProcessRole::kPrintAccess, "print_access");
   if (!settings.plan_upgrade.empty()) settings.roles.Declare(ProcessRole::kPlanUpgrade, "plan_upgrade");

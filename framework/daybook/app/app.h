@@ -391,6 +391,10 @@ App& App::Project() {
   (parts_.models.back().categories.emplace_back(As::kCategory), ...);
   if constexpr (projection::FoldingProjectionOf<P, As...>) {
     (parts_.models.back().folded.emplace_back(As::kCategory, &As::State::default_instance()), ...);
+  } else {
+    (app::internal::AddHandlers<P, app::internal::ViewProbe>(
+         As::kCategory, static_cast<const typename As::Event*>(nullptr), parts_.models.back().handlers),
+     ...);
   }
   return *this;
 }

@@ -28,6 +28,7 @@
 #include "daybook/codec/schema_compatibility.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/internal/history_file.h"
+#include "daybook/store/internal/register_file.h"
 #include "daybook/store/movable_log.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 
@@ -78,6 +79,7 @@ struct Checkpoints::Impl {
   const std::vector<store::OpenStore> stores;
   const Clock& clock;
   const absl::Duration time_to_begin;
+  std::vector<std::function<void()>> updates;     // constant after AddPages
   std::map<std::string, absl::Duration> made_at;  // by path; used by the maker only
 
   absl::Mutex mu;
@@ -123,6 +125,8 @@ absl::StatusOr<http::Response> Checkpoints::Impl::Make() {
   if (history.ok() && (history->starts_timeline || !history->logs.empty())) {
     DAYBOOK_RETURN_IF_ERROR(store::internal::WriteHistoryFile(path, *history));
   }
+  for (const auto& update : updates) update();
+  DAYBOOK_RETURN_IF_ERROR(store::internal::CopyOwnRegister(folder.parent_path(), path));
   for (const char* const file :
        {codec::kSchemasFile, store::internal::kObsoleteModelsFile, store::internal::kFoldsFile}) {
     std::error_code none;  // not every process keeps it
@@ -205,6 +209,8 @@ Checkpoints::Checkpoints(const std::string& data_dir, std::vector<store::OpenSto
 }
 
 Checkpoints::~Checkpoints() = default;
+
+void Checkpoints::BeforeCopyingFiles(std::function<void()> update) { impl_->updates.push_back(std::move(update)); }
 
 void Checkpoints::AddPages(http::Router& router) {
   router.Add(http::Method::kPost, "/checkpoints",

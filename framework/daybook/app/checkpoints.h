@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_APP_CHECKPOINTS_H_
 #define DAYBOOK_APP_CHECKPOINTS_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -33,6 +34,8 @@ class Checkpoints {
   // Waits for the one that is being made.
   ~Checkpoints();
 
+  // Calls `update` whenever the stores have been copied, before the other files are. Call it before AddPages.
+  void BeforeCopyingFiles(std::function<void()> update);
   void AddPages(http::Router& router);
 
  private:

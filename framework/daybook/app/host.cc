@@ -83,6 +83,9 @@ absl::Status Host::ServeAdmin(const std::string& address) {
   if (address.empty()) return absl::OkStatus();
   if (!stores_.empty()) {
     checkpoints_ = std::make_unique<Checkpoints>(data_dir_, stores_);
+    for (const internal::DataCopy& copy : copies_) {
+      if (copy.update_register) checkpoints_->BeforeCopyingFiles(copy.update_register);
+    }
     checkpoints_->AddPages(pages_);
     std::vector<store::OpenStore> shown = stores_;
     for (store::OpenStore& one : shown) {

@@ -14,7 +14,8 @@ daybook_module(erasure
           internal/tracked_log.cc internal/peers/cluster_progress.cc internal/peers/local_replicas.cc
           internal/peers/model_feeds.cc internal/peers/note_store.cc internal/peers/noted_exposures.cc
           internal/peers/peer_readers.cc internal/peers/peer_survey.cc internal/peers/resumed_models.cc
-          internal/peers/roster.cc internal/restore/lost_erasures.cc
+          internal/peers/roster.cc internal/restore/kept_register.cc internal/restore/lost_erasures.cc
+          internal/sweep/first_sweep.cc
           internal/restore/restore_guard.cc internal/sweep/admin_pages.cc internal/sweep/exposure_search.cc
           internal/sweep/log_sweep.cc internal/sweep/process_rewrite.cc internal/sweep/purged_erasures.cc
           internal/sweep/readers.cc internal/sweep/report.cc internal/sweep/stream_rewrite.cc internal/sweep/sweeper.cc
@@ -34,7 +35,7 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_erasure_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS daybook_test/v1/patient.proto DEPS daybook::proto)
   daybook_test(erasure_test SOURCES tests/embedded_sweep_test.cc tests/restore_test.cc tests/sweep_test.cc
-    tests/outbox_sweep_test.cc
+    tests/outbox_sweep_test.cc tests/rule_test.cc
     DEPS daybook::erasure daybook::http_testing daybook::subscriptions daybook::testing daybook_erasure_proto
          daybook_erasure_test_proto ${daybook_rocksdb})
 endif()

@@ -2,13 +2,18 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "daybook/app/internal/engine/engine_core.h"
+#include "daybook/app/internal/startup/erasure_rule.h"
+#include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/erasure/internal/stream_search.h"
 #include "daybook/erasure/internal/sweep/admin_pages.h"
+#include "daybook/erasure/internal/sweep/first_sweep.h"
 #include "daybook/erasure/internal/sweep/sweeper.h"
 #include "daybook/erasure/internal/tracked_log.h"
 
@@ -17,7 +22,8 @@ namespace internal {
 namespace {
 
 Sweeper& StartSweeper(absl::Duration interval, Sweeper::Sweep sweep, TrackedLog* log, app::Host& host) {
-  Sweeper& sweeper = host.Keep(std::make_unique<Sweeper>(interval, std::move(sweep), host));
+  const absl::Duration wait = log == nullptr ? absl::ZeroDuration() : log->first_sweep_wait();
+  Sweeper& sweeper = host.Keep(std::make_unique<Sweeper>(Sweeper::Schedule{interval, wait}, std::move(sweep), host));
   host.BeforeStop([&sweeper] { sweeper.Stop(); });
   const auto error = [&sweeper, log] { return log == nullptr || log->error().ok() ? sweeper.error() : log->error(); };
   host.metrics().AddCallback("erasure_failing", "1 if the last sweep failed, or new erasures cannot be recorded", {},
@@ -51,21 +57,36 @@ absl::Status StartTracking(TrackedLog& log, const app::Engine& engine, app::Host
   const bool sweeps = log.options().interval != absl::InfiniteDuration();
   if (sweeps && !log.has_erasing_types()) {
     Log(LogLevel::kWarning, "the sweep has nothing to do, because no event type has the option (daybook.v1.erases)");
-  } else if (sweeps && log.options().register_file.empty()) {
-    Log(LogLevel::kWarning, "restoring a backup would undo later erasures unnoticed: set --erasure_register");
   }
+  host.copies().push_back(CopyInBackups([&log] { log.Follow(); }));
   Sweeper& sweeper = StartSweeper(
       log.options().interval, [&log](const SweepContext& context) { return log.Sweep(context); }, &log, host);
   log.AddMetrics(host.metrics());
   return log.StartFollowing(&sweeper, host);
 }
 
-class SweepExtension final : public app::Extension {
+class SweepExtension final : public app::Extension, public app::internal::ErasureEnforcer {
  public:
   explicit SweepExtension(std::function<absl::StatusOr<SweepOptions>()> read) : read_(std::move(read)) {}
 
   absl::Status ReadSettings(const app::Settings& /*settings*/) override { return read_().status(); }
   bool RunsEverywhere() const override { return true; }
+
+  absl::StatusOr<app::internal::Findings> PlanFirstSweep(const app::internal::ServiceParts& parts,
+                                                         const std::vector<store::EventStore*>& logs) override {
+    DAYBOOK_ASSIGN_OR_RETURN(const SweepOptions options, read_());
+    if (options.interval == absl::InfiniteDuration() || !Rules(parts.aggregates).has_erasing_types())
+      return app::internal::Findings();
+    DAYBOOK_ASSIGN_OR_RETURN(const auto left, ReadFirstSweepWait(*NewNotesInLogs(logs), logs.size()));
+    if (left == absl::ZeroDuration()) return app::internal::Findings();
+    const std::string when =
+        left ? "in " + absl::FormatDuration(absl::Ceil(*left, absl::Minutes(1))) : "a day after the start";
+    return app::internal::Findings{
+        {app::internal::Finding::Action::kWarn,
+         absl::StrCat("this data has never been swept. The first sweep begins ", when,
+                      ", and removes erased values from the files, which cannot be undone. Check with `daybook "
+                      "erasures` before then that the right streams are erased")}};
+  }
 
   absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
     DAYBOOK_ASSIGN_OR_RETURN(options_, read_());
@@ -74,6 +95,9 @@ class SweepExtension final : public app::Extension {
     }
     log_ = nullptr;
     const auto* const declared = options.parts;
+    is_needed_ =
+        declared == nullptr || !options_.register_file.empty() || app::internal::HasPersonalData(declared->aggregates);
+    if (!is_needed_) return absl::OkStatus();
     const auto* const models = declared == nullptr ? nullptr : &declared->models;
     // The host gets these parts before the engine, so they outlive it.
     options.prepare_erasure = [this, &host, declared, models](app::Engine& engine) -> absl::Status {
@@ -87,7 +111,7 @@ class SweepExtension final : public app::Extension {
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
     if (log_ != nullptr) return StartTracking(*log_, engine, host);
-    if (!engine.has_external_events() || engine.stores().empty()) return absl::OkStatus();
+    if (!is_needed_ || !engine.has_external_events() || engine.stores().empty()) return absl::OkStatus();
     if (!options_.register_file.empty()) {
       Log(LogLevel::kWarning, "--erasure_register has no effect, because a query service has no log");
     }
@@ -99,10 +123,20 @@ class SweepExtension final : public app::Extension {
   const std::function<absl::StatusOr<SweepOptions>()> read_;
   // From Configure to Start.
   SweepOptions options_;
+  bool is_needed_ = false;
   TrackedLog* log_ = nullptr;
 };
 
 }  // namespace
+
+absl::StatusOr<absl::Duration> ParseSweepInterval(const std::string& text) {
+  if (text.empty()) return SweepOptions().interval;
+  if (text == "never") return absl::InfiniteDuration();
+  absl::StatusOr<absl::Duration> interval = daybook::internal::ParseRetention("erasure_sweep", text);
+  if (interval.ok() && *interval != absl::InfiniteDuration()) return interval;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--erasure_sweep must be whole days such as 7d, a time from 1s such as 36h, or never, not \"", text, "\""));
+}
 
 void StartCompaction(absl::Duration interval, app::Host& host) {
   const auto compact = [](const SweepContext& context) -> absl::StatusOr<SweepEnd> {

@@ -23,13 +23,14 @@ using RepeatErasure =
 
 // Thread safety: a value type.
 struct SweepOptions {
-  // The time between sweeps. If it is infinite, erased values are hidden, but stay in the files.
-  absl::Duration interval = absl::InfiniteDuration();
-  // A file outside the data directory that records each erasure, so that a restore cannot undo it unnoticed; "" = none.
-  // Once data has been opened with a register, it requires one.
+  // The time between sweeps. If it is infinite, erased values are hidden, but stay in the files. On data that has never
+  // been swept, the first sweep waits for a day.
+  absl::Duration interval = absl::Hours(24);
+  // A second copy of the data directory's erasure register, on another volume; "" = none. If the directory is lost, it
+  // has the erasures since the last backup. Once data has been opened with such a copy, it requires one.
   std::string register_file = {};
   RepeatErasure repeat = {};    // see SweepAndRepeat; may be empty
-  bool drops_register = false;  // lets such data start without a register, and ends the requirement
+  bool drops_register = false;  // lets such data start without the copy, and ends the requirement
 };
 
 // Enforces erasing events. Reads omit the erased values at once, sagas lose them, and a sweep removes them from the
@@ -38,7 +39,9 @@ struct SweepOptions {
 //   message Registered { string name = 1 [(daybook.v1.personal) = true]; }
 //   message Forgotten { option (daybook.v1.erases) = true; }
 //
-//   app.With(daybook::erasure::Sweep());   // --erasure_sweep=24h --erasure_register=FILE
+//   app.With(daybook::erasure::Sweep());
+//
+// A service with personal fields does not start without it. In any other service, it does nothing.
 //
 // `daybook erasures` shows each erasure, and the places that may still hold a copy. In a query service, which has no
 // log, a sweep only compacts the read models. docs/guides/personal-data.md describes the rest.

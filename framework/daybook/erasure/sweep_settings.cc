@@ -9,12 +9,11 @@
 #include "daybook/erasure/sweep.h"
 
 DAYBOOK_FLAG(std::string, erasure_register, "Erasure", "",
-             "a file outside the data directory that records each erasure; after a restore, it keeps erased data "
-             "from being served; once set, the data requires it; empty = none");
-DAYBOOK_FLAG(
-    bool, drop_erasure_register, "Erasure", false,
-    "start without the erasure register that the data requires, and stop requiring it; erasures that a restore "
-    "has undone then go unnoticed; needed once");
+             "a second copy of the erasure register, on another volume; if the data directory is lost, it has the "
+             "erasures since the last backup; once set, the data requires it; empty = none");
+DAYBOOK_FLAG(bool, drop_erasure_register, "Erasure", false,
+             "start without the second copy of the erasure register that the data requires, and stop requiring it; "
+             "needed once");
 
 namespace daybook::erasure {
 

@@ -14,6 +14,7 @@
 #include "daybook/base/status.h"
 #include "daybook/postgres/internal/model.h"
 #include "daybook/postgres/internal/query_pool.h"
+#include "daybook/postgres/internal/row_security.h"
 #include "daybook/postgres/internal/state_rows.h"
 #include "daybook/projection/internal/external_model.h"
 
@@ -165,6 +166,10 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
     if (!options) return absl::OkStatus();
     DAYBOOK_RETURN_IF_ERROR(CheckOptions(*options));
     DAYBOOK_RETURN_IF_ERROR(CheckNames(service_, definitions_));
+    configured_parts_ = engine_options.parts;
+    for (const Definition& definition : definitions_) {
+      DAYBOOK_RETURN_IF_ERROR(internal::CheckSharedQueries(*configured_parts_, definition.name));
+    }
     engine_options.add_external_models.emplace_back([this, options, parts = engine_options.parts](app::Engine& engine) {
       return AddModels(*options, *parts, engine);
     });
@@ -194,12 +199,15 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
       return absl::FailedPreconditionError("this postgres::Database is in use: give each running service its own");
     }
     runner_ = &runner;
+    parts_ = configured_parts_;
     pool_ = std::make_unique<internal::QueryPool>(*options, service_);
     host.AtStop([this] { StopQueries(); });
     return absl::OkStatus();
   }
 
-  void Submit(std::string_view model, const app::Caller& caller, internal::QueryPool::Read read) {
+  // Without a `request`, the framework itself reads, and applies the access rules to the rows.
+  void Submit(std::string_view model, const google::protobuf::Descriptor* request, const app::Caller& caller,
+              internal::QueryPool::Read read) {
     if (!IsDeclared(model)) {
       return read(absl::InternalError(
           absl::StrCat("Database::Read: add ", ToAbsl(model), " to this database with App::ProjectTo")));
@@ -207,7 +215,9 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
     const absl::ReaderMutexLock lock(&mu_);
     if (pool_ == nullptr) return read(absl::UnavailableError("The service is stopping. Try again."));
     const auto& served = static_cast<const internal::Model&>(*runner_->External(runner_->ServedVersion(model)));
-    pool_->Submit(served, caller, std::move(read));
+    const bool sees_all =
+        request == nullptr || caller.readable.IsAll() || internal::IsSharedQuery(*parts_, model, *request);
+    pool_->Submit(served, caller, sees_all ? app::ClientSet::All() : caller.readable, std::move(read));
   }
 
  private:
@@ -221,7 +231,8 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
     for (const Definition& definition : definitions_) {
       DAYBOOK_ASSIGN_OR_RETURN(auto translator, internal::Translator::Make(
                                                     definition, internal::SchemaOf(service_, definition.name), engine));
-      internal::Model::Options model = {options, definition, {service_, VersionsOf(parts, definition.name)}, replaced};
+      internal::Model::Options model = {
+          options, definition, {service_, VersionsOf(parts, definition.name)}, replaced, {parts, definition}};
       DAYBOOK_ASSIGN_OR_RETURN(const auto* const shown, internal::StateRows::ShownBy(parts, definition));
       if (shown != nullptr) model.read_rows = std::bind_front(&Impl::ReadRows, this, definition.name, *shown);
       if (const auto* const writers = app::internal::EngineCore::Of(engine).writers(); writers != nullptr) {
@@ -245,7 +256,7 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
 
   void ReadRows(const std::string& model, const app::internal::AggregatePart& shown,
                 projection::internal::RowsHandler read) {
-    Submit(model, app::Caller(),
+    Submit(model, nullptr, app::Caller(),
            [&shown, read = std::move(read)](absl::StatusOr<internal::PooledReader*> reader) mutable {
              if (!reader.ok()) return read(reader.status());
              const internal::StateRows rows(**reader, shown);
@@ -264,8 +275,11 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
   std::vector<Definition> definitions_;
   std::string service_;
 
+  const ServiceParts* configured_parts_ = nullptr;  // only the thread that starts a service uses it
+
   absl::Mutex mu_;
   const projection::ProjectionRunner* runner_ ABSL_GUARDED_BY(mu_) = nullptr;  // valid while there is a pool
+  const ServiceParts* parts_ ABSL_GUARDED_BY(mu_) = nullptr;                   // likewise
   std::unique_ptr<internal::QueryPool> pool_ ABSL_GUARDED_BY(mu_);
 };
 
@@ -283,14 +297,15 @@ app::internal::ModelPart Database::Add(Definition definition,
   part.add = [](auto& /*runner*/, const auto& /*upcasters*/) { return absl::OkStatus(); };
   part.is_wanted = [impl = impl_] { return impl->is_enabled(); };
   part.is_external = true;
+  part.handlers = definition.handlers;
   for (const Definition::Input& input : definition.inputs) part.categories.push_back(input.category);
   impl_->Declare(std::move(definition));
   return part;
 }
 
-void Database::Submit(std::string_view model, const app::Caller& caller,
+void Database::Submit(std::string_view model, const google::protobuf::Descriptor& request, const app::Caller& caller,
                       absl::AnyInvocable<void(absl::StatusOr<Reader*>)> read) const {
-  impl_->Submit(model, caller, std::move(read));
+  impl_->Submit(model, &request, caller, std::move(read));
 }
 
 }  // namespace daybook::postgres

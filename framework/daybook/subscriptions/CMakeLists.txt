@@ -40,7 +40,7 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES tests/cursor_test.cc tests/follow_test.cc tests/poll_test.cc tests/presenter_test.cc
             tests/public_events_test.cc
     DEPS daybook::subscriptions daybook::http_testing daybook::testing daybook_subscriptions_proto
-         daybook_subscriptions_test_proto Boost::json)
+         daybook_subscriptions_test_proto daybook::erasure Boost::json)
   daybook_test(listen_test SOURCES tests/listen_test.cc
     DEPS daybook::subscriptions daybook::http_testing daybook::testing daybook_subscriptions_test_proto
          daybook_test_proto)

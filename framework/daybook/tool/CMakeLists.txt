@@ -35,6 +35,7 @@ add_library(daybook_tool_parts STATIC
   repository/commit_feed.cc repository/commit_feed.h repository/folder_objects.cc repository/follower.cc
   repository/follower.h repository/object_store.h repository/prune.cc repository/prune.h repository/rclone_objects.cc
   repository/repository.cc repository/repository.h repository/restore.cc repository/restore.h
+  restore_folder.cc restore_folder.h restored_register.cc restored_register.h
   repository/restore_plan.cc repository/restore_plan.h repository/scratch_folder.cc repository/scratch_folder.h
   repository/segment.cc repository/segment.h repository/stored_register.cc repository/stored_register.h
   repository/upload.cc repository/upload.h

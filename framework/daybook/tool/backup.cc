@@ -16,6 +16,8 @@
 #include "daybook/tool/backup_source.h"
 #include "daybook/tool/files.h"
 #include "daybook/tool/progress.h"
+#include "daybook/tool/restore_folder.h"
+#include "daybook/tool/restored_register.h"
 
 namespace daybook::tool {
 
@@ -110,7 +112,6 @@ absl::Status WriteRestoredHistory(const FoundBackup& backup, const fs::path& int
   if (backup.list.logs.empty()) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(auto file, store::internal::ReadHistoryFile(backup.path));
   file.starts_timeline = true;
-  DAYBOOK_RETURN_IF_ERROR(CreateFolders(into));
   return store::internal::WriteHistoryFile(into.string(), file);
 }
 
@@ -188,9 +189,8 @@ absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, c
   return made;
 }
 
-absl::Status RestoreBackup(const FoundBackup& backup, const fs::path& into) {
-  DAYBOOK_RETURN_IF_ERROR(store::internal::CheckIsNoBackup(into.string()));
-  DAYBOOK_RETURN_IF_ERROR(CheckIsEmpty(into));
+absl::Status RestoreBackup(const FoundBackup& backup, const fs::path& into, const std::string& erasure_register) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto target, RestoreFolder::Begin(into));
   DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> faults, CheckBackup(backup));
   if (!faults.empty()) {
     const std::size_t more = faults.size() - std::min(faults.size(), kBackupFaultsShown);
@@ -199,30 +199,22 @@ absl::Status RestoreBackup(const FoundBackup& backup, const fs::path& into) {
         absl::StrCat(backup.path.string(), " is damaged, and nothing was restored:\n  ", absl::StrJoin(faults, "\n  "),
                      more > 0 ? absl::StrCat("\n  and ", more, " more files") : "", "\nRestore another backup."));
   }
-  // Without its file CURRENT, no service takes a store for its own, so these come last.
-  std::vector<BackedUpFile> files = backup.list.files;
-  std::erase_if(files, [](const BackedUpFile& file) { return file.path == store::internal::kHistoryFile; });
-  std::stable_partition(files.begin(), files.end(),
-                        [](const BackedUpFile& file) { return fs::path(file.path).filename() != "CURRENT"; });
+  DAYBOOK_ASSIGN_OR_RETURN(auto erasures, ErasuresOfFolder(backup));
+  const fs::path data = target->data();
   Progress progress("restored", backup.list.bytes());
-  absl::Cleanup remove = [&] {  // so that it can be tried again, with more room, say
-    std::error_code ignored;
-    for (const BackedUpFile& file : files) fs::remove_all(into / *fs::path(file.path).begin(), ignored);
-    fs::remove(into / store::internal::kHistoryFile, ignored);
-    fs::remove((into / store::internal::kHistoryFile) += ".new", ignored);
-  };
-  DAYBOOK_RETURN_IF_ERROR(WriteRestoredHistory(backup, into));
-  for (const BackedUpFile& file : files) {
-    DAYBOOK_RETURN_IF_ERROR(CreateFolders((into / file.path).parent_path()));
+  DAYBOOK_RETURN_IF_ERROR(CreateFolders(data));
+  DAYBOOK_RETURN_IF_ERROR(WriteRestoredHistory(backup, data));
+  for (const BackedUpFile& file : backup.list.files) {
+    if (file.path == store::internal::kHistoryFile) continue;
+    DAYBOOK_RETURN_IF_ERROR(CreateFolders((data / file.path).parent_path()));
     DAYBOOK_ASSIGN_OR_RETURN(const std::string checksum,
-                             CopyWithChecksum(backup.path / file.path, into / file.path, progress));
+                             CopyWithChecksum(backup.path / file.path, data / file.path, progress));
     if (checksum == file.checksum) continue;
-    return absl::DataLossError(absl::StrCat((into / file.path).string(),
+    return absl::DataLossError(absl::StrCat((data / file.path).string(),
                                             " differs from what was just read from the backup: check both disks"));
   }
-  DAYBOOK_RETURN_IF_ERROR(SyncFolders(into));
-  std::move(remove).Cancel();
-  return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(RestoreRegister(std::move(erasures), erasure_register, *target));
+  return target->Finish();
 }
 
 }  // namespace daybook::tool

@@ -32,11 +32,13 @@ struct Backup {
 absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, const std::filesystem::path& to,
                                   std::optional<std::uint64_t> keep);
 
-// Copies a backup to `into`, which is empty or not there. The whole backup is read first, and nothing is written unless
-// it is sound. After another error, nothing is left of what was written.
+// Copies a backup to `into`, which is empty, missing, or holds an unfinished restore. The whole backup is read first,
+// and nothing is copied unless it is sound. After an error, only the mark of RestoreFolder is left. `erasure_register`
+// is the named file of RestoreRegister.
 //   kDataLoss             names each damaged file
 //   kFailedPrecondition   `into` holds something
-absl::Status RestoreBackup(const FoundBackup& backup, const std::filesystem::path& into);
+absl::Status RestoreBackup(const FoundBackup& backup, const std::filesystem::path& into,
+                           const std::string& erasure_register = "");
 
 }  // namespace daybook::tool
 

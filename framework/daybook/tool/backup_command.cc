@@ -63,7 +63,7 @@ For a repository:
   --init                    create the repository. Use it only once: a wrong encryption password looks like a new bucket
   --keep_for=TIME           remove what no restore within this time needs, such as 7d; at least a day is kept
   --accept_timeline=ID      continue the repository with a service that was restored or promoted
-  --erasure_register=FILE   read the service's erasure register here, if its own path does not lead to it
+  --erasure_register=FILE   read the service's erasure register here, instead of in its data directory
   --full                    upload every file again, for example after daybook verify has found damage
   --follow                  keep running, and upload commits every few seconds. The service must be a single instance
                             with --continuous_backup. SIGTERM or Ctrl-C uploads the last commits, and ends the command

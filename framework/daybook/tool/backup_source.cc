@@ -11,6 +11,7 @@
 #include "daybook/base/status.h"
 #include "daybook/store/internal/commit_buffer.h"
 #include "daybook/store/internal/history_file.h"
+#include "daybook/store/internal/register_file.h"
 #include "daybook/store/rocks/rocks_checkpoint.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/store/rocks/rocks_verification.h"
@@ -106,6 +107,12 @@ absl::Status CheckIsOutside(const DataSource& source, const fs::path& to) {
   if (inside.empty() || *inside.begin() == "..") return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(to.string(), " is inside ", DataDirectoryOf(source).string(),
                                                     ". Choose another folder, if possible on another disk"));
+}
+
+std::string OwnRegisterOf(const DataSource& source) {
+  const fs::path file = DataDirectoryOf(source) / store::internal::kRegisterFile;
+  std::error_code error;
+  return fs::exists(file, error) || error ? file.string() : "";
 }
 
 absl::StatusOr<std::uint64_t> AddPeerFiles(DataSource& source, const FoundBackup* last, const fs::path& gathered) {

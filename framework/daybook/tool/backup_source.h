@@ -19,6 +19,9 @@ namespace daybook::tool {
 // kFailedPrecondition if `to` is inside the service's data directory.
 absl::Status CheckIsOutside(const DataSource& source, const std::filesystem::path& to);
 
+// Returns the erasure register in the service's data directory, which it keeps up to date; "" if it has none.
+std::string OwnRegisterOf(const DataSource& source);
+
 // Completes the source in `gathered`, as GatherFiles does. Precondition: it has peer_files().
 absl::StatusOr<std::uint64_t> AddPeerFiles(DataSource& source, const FoundBackup* last,
                                            const std::filesystem::path& gathered);

@@ -4,13 +4,15 @@
 
 #include <boost/json.hpp>
 #include <filesystem>
-#include <iostream>
+#include <functional>
+#include <ostream>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/codec/schema_compatibility.h"
+#include "daybook/console/internal/erased_in_files.h"
 #include "daybook/console/internal/page.h"
 #include "daybook/console/internal/source.h"
 #include "daybook/http/server.h"
@@ -99,6 +101,9 @@ absl::Status RunConsole(const std::vector<std::string>& arguments, std::ostream&
   Source source;
   for (const auto& log : logs)
     source.logs[log->partition()] = console::internal::PartitionLog::Of(*log, &store::RocksEventReader::end);
+  DAYBOOK_ASSIGN_OR_RETURN(const auto erased, console::internal::ErasedInFiles::Open(data->directory(), source.logs,
+                                                                                     messages->erasing_types()));
+  source.logs = erased->Masked(std::bind_front(&MessageReader::WithoutPersonalValues, messages.get()));
   source.is_partial = !data->logs_elsewhere().empty();
   source.program = messages->program();
   source.decode = std::bind_front(&MessageReader::ToJson, messages.get());
@@ -114,9 +119,6 @@ absl::Status RunConsole(const std::vector<std::string>& arguments, std::ostream&
   http::ServerOptions options;
   options.address = absl::StrCat("127.0.0.1:", port.value_or(0));
   DAYBOOK_ASSIGN_OR_RETURN(const auto server, http::Server::Start(std::move(router), options));
-  if (!messages->erasing_types().empty()) {
-    std::cerr << "warning: this console shows erased personal values, unless a sweep has removed them" << std::endl;
-  }
   out << "The read-only console is at http://" << server->address() << "/ until you press Ctrl-C." << std::endl;
   while (true) ::pause();  // nothing is written, so the signal may end the program
 }

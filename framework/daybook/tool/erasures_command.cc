@@ -34,9 +34,9 @@ Shows each erasure of personal data, the places that may still hold a copy, and 
   daybook erasures 127.0.0.1:9091 --stream=account/7   the erasures of one stream
   daybook erasures 127.0.0.1:9091 sweep                remove erased data from the files now, which cannot be undone
 
-`sweep` waits for the sweep, and fails if an erasure had to be skipped. The service needs --erasure_sweep. Each instance
-sweeps only its own data directory. With --copies, `sweep` includes all instances, and an erasure counts as swept only
-when all of them have swept it.
+`sweep` waits for the sweep, and fails if an erasure had to be skipped. It also ends the day for which a first sweep
+waits. Each instance sweeps only its own data directory. With --copies, `sweep` includes all instances, and an erasure
+counts as swept only when all of them have swept it.
 
   --admin=ADDRESS   the same as SERVICE
   --forget=ADDRESS  stop waiting for the absent instance with this cluster address; delete its data directory first
@@ -51,9 +51,9 @@ absl::StatusOr<json::value> AskAboutErasures(const std::string& service, http::M
                                              const std::string& target) {
   absl::StatusOr<json::value> response = AskAdminForJson(service, method, target);
   if (!absl::IsNotFound(response.status())) return response;
-  return absl::FailedPreconditionError(absl::StrCat(
-      service, " does not track erasures. Use the --admin_address of a service that has erasure::Sweep(), ",
-      "stores its log on disk, and has no history conflict"));
+  return absl::FailedPreconditionError(
+      absl::StrCat(service, " does not track erasures. Use the --admin_address of a service that has erasure::Sweep() ",
+                   "and personal fields, stores its log on disk, and has no history conflict"));
 }
 
 absl::Status AwaitSweep(const std::string& service) {
@@ -84,7 +84,7 @@ void PrintStreams(const json::value& streams, const char* heading, std::ostream&
 
 void PrintSweepState(const json::value& report, std::ostream& out) {
   if (report.at("sweep_interval").is_null()) {
-    out << "The sweep is off, so erased data stays in the files. Turn it on with --erasure_sweep=24h.\n";
+    out << "The sweep is off, so erased data stays in the files. Remove --erasure_sweep=never.\n";
   } else {
     out << "The sweep runs every " << PlainText(report.at("sweep_interval")) << ".";
     if (!report.at("last_sweep_at").is_null()) out << " Last: " << ShortTime(report.at("last_sweep_at")) << ".";

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <deque>
 #include <filesystem>
+#include <functional>
 #include <iostream>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -24,6 +24,7 @@
 #include "daybook/codec/event_codec.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/codec/schema_compatibility.h"
+#include "daybook/console/internal/erased_in_files.h"
 #include "daybook/console/internal/source.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/arguments.h"
@@ -43,7 +44,7 @@ constexpr char kEventsUsage[] =
     R"(usage: daybook events SERVICE [OPTIONS]
 
 Shows the events of a service, the oldest first. SERVICE is the --admin_address of a running service, the data directory
-of a stopped one, or a backup.
+of a stopped one, or a backup. Erased personal values are left out.
 
   daybook events 127.0.0.1:9091 --stream=payee/7                  one aggregate
   daybook events 127.0.0.1:9091 --stream=payee --last=20          the last events of all payees
@@ -121,69 +122,27 @@ std::string TextOf(const SelectedEvent& selected, const ShownEvent& one, const b
                       one.note.empty() ? "" : absl::StrCat("  (as stored: ", one.note, ")"));
 }
 
-// Warns once if the output has values that a later event has erased. It reads each stream with personal values once.
-class ErasedValueWatch {
- public:
-  // Both outlive it. Events that arrive after `logs` was emptied are not checked.
-  ErasedValueWatch(MessageReader& messages, const std::vector<std::unique_ptr<store::RocksEventReader>>& logs)
-      : messages_(messages), logs_(logs) {}
-
-  void Check(const SelectedEvent& selected, const ShownEvent& shown) {
-    if (has_warned_ || messages_.erasing_types().empty()) return;
-    // Only the service can trace the values in a process instance to their streams.
-    const bool is_step = shown.type == codec::TypeName<v1::ProcessAdvanced>();
-    if (is_step && !std::exchange(has_noted_steps_, true)) {
-      std::cerr << "note: the events of process instances can have erased values until the sweep" << std::endl;
-    }
-    if (is_step || !messages_.HasPersonalValues(shown.type, shown.data)) return;
-    if (erased_at_.size() == kStreamsMax) erased_at_.clear();
-    const auto [known, is_new] = erased_at_.try_emplace(std::string(selected.event.stream));
-    if (is_new) known->second = LastErasure(selected);
-    if (known->second <= selected.event.revision) return;
-    has_warned_ = true;
-    std::cerr << "warning: the output has erased personal values, which no sweep has removed from these files. The "
-                 "first are those of "
-              << TerminalText(known->first) << ". Do not keep or share it" << std::endl;
-  }
-
- private:
-  static constexpr std::size_t kStreamsMax = 100'000;
-
-  // Returns 0 if no erasing event follows. Damage ends the search; the selection reports it.
-  Revision LastErasure(const SelectedEvent& selected) const {
-    const std::optional<StreamId> stream = StreamId::Parse(selected.event.stream);
-    for (const auto& log : logs_) {
-      if (!stream || log->partition() != selected.partition) continue;
-      const auto events = log->ReadStream(*stream, Revision(), store::Direction::kBackwards);
-      while (events->Next().value_or(false) && events->event().revision > selected.event.revision) {
-        if (messages_.erasing_types().contains(events->event().type)) return events->event().revision;
-      }
-    }
-    return Revision();
-  }
-
-  MessageReader& messages_;
-  const std::vector<std::unique_ptr<store::RocksEventReader>>& logs_;
-  std::map<std::string, Revision> erased_at_;  // by stream
-  bool has_warned_ = false;
-  bool has_noted_steps_ = false;
-};
-
 // Turns stored events into lines of output.
 struct EventPrinter {
   // Returns "" if the event has no part of the wanted type. Its stored type selects all parts.
   absl::StatusOr<std::string> LinesOf(const SelectedEvent& selected) {
-    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ShownEvent> parts, current.Of(selected));
+    DAYBOOK_ASSIGN_OR_RETURN(std::vector<ShownEvent> parts, current.Of(selected));
+    const bool is_erased = erased != nullptr && erased->Has(selected.partition, selected.event);
     const auto is_wanted = [this](std::string_view name) { return IsNamed(name, type); };
     std::string lines;
-    for (const ShownEvent& one : parts) {
+    for (ShownEvent& one : parts) {
       if (!is_wanted(selected.event.type) && !is_wanted(one.type) && std::ranges::none_of(one.candidates, is_wanted)) {
         continue;
       }
-      erased.Check(selected, one);
+      if (is_erased) {
+        one.data = console::internal::WithoutErasedValues(
+            one.type, one.data, std::bind_front(&MessageReader::WithoutPersonalValues, &messages));
+      }
       boost::json::value message = messages.ToJson(one.type, one.data);
       if (one.type == codec::TypeName<v1::ProcessAdvanced>() && message.is_object()) {
-        console::internal::DecodeStep(schemas, selected.event, message.as_object());
+        store::EventView step = selected.event;
+        step.data = one.data;
+        console::internal::DecodeStep(schemas, step, message.as_object());
       }
       lines += TerminalText(is_json ? boost::json::serialize(JsonOf(selected, one, message))
                                     : TextOf(selected, one, message, several));
@@ -195,7 +154,7 @@ struct EventPrinter {
   MessageReader& messages;
   console::internal::Source schemas;
   CurrentEvents current;
-  ErasedValueWatch erased;
+  std::unique_ptr<console::internal::ErasedInFiles> erased;  // null if the service has hidden the values
   std::string type;
   bool is_json = false;
   bool several = false;  // partitions
@@ -261,6 +220,15 @@ console::internal::Source SchemasOf(MessageReader& messages, const Arguments& ca
   return schemas;
 }
 
+absl::StatusOr<std::unique_ptr<console::internal::ErasedInFiles>> FindErased(
+    const DataSource& source, const std::vector<std::unique_ptr<store::RocksEventReader>>& logs,
+    const MessageReader& messages) {
+  console::internal::ErasedInFiles::Logs stored;
+  for (const auto& log : logs)
+    stored[log->partition()] = console::internal::PartitionLog::Of(*log, &store::RocksEventReader::end);
+  return console::internal::ErasedInFiles::Open(source.directory(), std::move(stored), messages.erasing_types());
+}
+
 absl::StatusOr<std::unique_ptr<DataSource>> OpenEvents(const Arguments& call) {
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<DataSource> source, DataSource::Open(call.words()[0]));
   if (call.Has("local")) return source;
@@ -289,11 +257,12 @@ absl::Status RunEvents(const std::vector<std::string>& arguments, std::ostream& 
         absl::StrCat(call.words()[0], " has no event log. Use the service that executes the commands"));
   }
   DAYBOOK_ASSIGN_OR_RETURN(const auto messages, MessagesOf(*source, call));
+  DAYBOOK_ASSIGN_OR_RETURN(auto erased, FindErased(*source, logs, *messages));
   const std::string address = IsAdminAddress(call.words()[0]) ? call.words()[0] : "";
   EventPrinter printer = {*messages,
                           SchemasOf(*messages, call),
                           CurrentEvents(call.Has("stored") ? v1::SchemaVersion() : messages->program(), address),
-                          ErasedValueWatch(*messages, logs),
+                          std::move(erased),
                           selection.type,
                           call.Has("json"),
                           logs.size() > 1};
@@ -328,6 +297,7 @@ absl::Status RunEvents(const std::vector<std::string>& arguments, std::ostream& 
   }
   if (!read.ok() || !amount.follows || found == amount.first) return read;
   std::vector<FollowedLog> followed = NextOf(*source, logs);
+  printer.erased.reset();
   logs.clear();
   source.reset();  // removes the copy of the data
   DAYBOOK_RETURN_IF_ERROR(FollowEvents(address, std::move(followed), selection, take));

@@ -34,8 +34,9 @@ class MessageReader {
 
   // The message by the newest schema that has its type; null if its type is not known, or its bytes are damaged.
   boost::json::value ToJson(std::string_view type, std::string_view data);
-  // Returns whether an erasure would remove anything from the message.
-  bool HasPersonalValues(std::string_view type, std::string_view data);
+  // Returns a stored or current event without its personal fields. It is empty if only the service's upcaster could
+  // tell them from the others, or if it cannot be read.
+  std::string WithoutPersonalValues(std::string_view type, std::string_view data);
   // The stored event types that the last program reads as erasing events.
   const std::set<std::string, std::less<>>& erasing_types() const;
 

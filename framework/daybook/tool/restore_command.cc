@@ -1,4 +1,6 @@
+#include <algorithm>
 #include <boost/json.hpp>
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
+#include "daybook/store/internal/register_file.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/backup.h"
@@ -21,7 +24,7 @@ namespace daybook::tool {
 namespace {
 
 constexpr char kRestoreUsage[] =
-    R"(usage: daybook restore BACKUP DIRECTORY [--before=TIME] [--json]
+    R"(usage: daybook restore BACKUP DIRECTORY [--before=TIME] [--erasure_register=FILE] [--json]
        daybook restore REPOSITORY DIRECTORY [--before=TIME] [--erasure_register=FILE] [--json]
 
 Makes a data directory from a backup. BACKUP is a backup, or a folder with several, of which it takes the newest:
@@ -31,19 +34,20 @@ empty; it is created if it does not exist.
   daybook restore /backup/payees /var/lib/payees
   daybook restore /backup/payees /var/lib/payees --before=2026-03-01T12:30:00Z
   daybook restore /backup/payees/2026-03-01T12-00-00.000000Z /var/lib/payees
-  daybook restore rclone:vault:payees /var/lib/payees --erasure_register=/safe/payees.erasures
+  daybook restore rclone:vault:payees /var/lib/payees
 
 The whole backup is checked. If it is damaged, nothing is restored. The service then starts a new timeline, and refuses
 the ETags and consistency tokens of changes that are not in the backup.
 
-  --before=TIME   consider only the backups from before this time. A continuous backup stops at the last commit before
-                  it, and refuses a time that it does not cover
-  --json          print the result as JSON
+Erased data does not return. The restored erasure register gets the entries of all backups in the folder or repository,
+and of the service's data directories beside DIRECTORY, such as one that you have moved aside.
 
-For a repository:
-
-  --erasure_register=FILE   add the repository's erasures to this file; required if the service has a register
-  --skip=OBJECT,…           ignore these damaged objects, as an error has advised
+  --before=TIME             consider only the backups from before this time. A continuous backup stops at the last
+                            commit before it, and refuses a time that it does not cover
+  --erasure_register=FILE   another register of the service. It and the restored one get each other's entries. A
+                            repository requires it if the service has this setting
+  --skip=OBJECT,…           ignore these damaged objects of a repository, as an error has advised
+  --json                    print the result as JSON
 )";
 
 absl::StatusOr<std::optional<Timestamp>> TimeToRestore(const Arguments& call) {
@@ -65,10 +69,8 @@ absl::StatusOr<Restored> RestoreFromFolder(const Arguments& call) {
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<Timestamp> before, TimeToRestore(call));
   DAYBOOK_ASSIGN_OR_RETURN(FoundBackup backup, before ? FindBackupBefore(name, *before) : FindBackup(name));
-  if (call.Has("erasure_register") || call.Has("skip")) {
-    return absl::InvalidArgumentError(name + " is not a repository, so --erasure_register and --skip do not apply");
-  }
-  DAYBOOK_RETURN_IF_ERROR(RestoreBackup(backup, call.words()[1]));
+  if (call.Has("skip")) return absl::InvalidArgumentError(name + " is not a repository, so --skip does not apply");
+  DAYBOOK_RETURN_IF_ERROR(RestoreBackup(backup, call.words()[1], call.Value("erasure_register").value_or("")));
   const Timestamp until = ParseTimestamp(backup.list.taken_at).value_or(Timestamp());
   return Restored{std::move(backup), until};
 }
@@ -80,6 +82,12 @@ absl::StatusOr<Restored> RestoreAsCalled(const Arguments& call) {
   DAYBOOK_ASSIGN_OR_RETURN(options.before, TimeToRestore(call));
   DAYBOOK_ASSIGN_OR_RETURN(const Repository repository, Repository::Open(call.words()[0]));
   return RestoreFromRepository(repository, options, call.words()[1]);
+}
+
+std::size_t CountLaterErasures(const std::string& directory, Timestamp until) {
+  const auto entries = store::internal::ReadRegisters(store::internal::RegistersOf(directory));
+  const auto is_later = [&](const auto& entry) { return entry.recorded_at_us >= until.micros(); };
+  return entries.ok() ? static_cast<std::size_t>(std::ranges::count_if(*entries, is_later)) : 0;
 }
 
 absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream& out) {
@@ -107,11 +115,11 @@ absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream&
   if (is_consistent) out << ", everything acknowledged before " << FormatTimestamp(restored.until);
   out << "\nStart the service with --data_dir=" << directory;
   if (backup.list.logs.size() > 1) out << " --partitions=" << backup.list.logs.size();
-  if (restored.has_register) out << " --erasure_register=" << call.Value("erasure_register").value_or("");
-  out << "\nKeep its other settings.";
-  if (!restored.has_register)
-    out << " If it has no --erasure_register, erasures after the backup are undone unnoticed.";
-  out << "\n";
+  out << "\nKeep its other settings.\n";
+  if (const std::size_t later = CountLaterErasures(directory, restored.until); later > 0) {
+    out << "Erasures after that time: " << later << ". The service withholds their data until you repeat them, and "
+        << "`daybook erasures` lists their streams.\n";
+  }
   if (!is_consistent) WarnOfInconsistency(backup, out);
   return absl::OkStatus();
 }

@@ -15,7 +15,9 @@
 #include "daybook/app/build_id.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/engine.h"
+#include "daybook/app/internal/startup/erasure_rule.h"
 #include "daybook/app/internal/startup/store_repair.h"
+#include "daybook/app/ports.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
 #include "daybook/base/internal/parse_retention.h"
@@ -63,8 +65,8 @@ DAYBOOK_FLAG(int, cluster_replication, "Cluster", 3,
              "required replication factor of the journal topic; with 1, losing a broker can lose commands, and with 2, "
              "commands wait while a broker is down");
 DAYBOOK_FLAG(std::string, cluster_retention, "Cluster", "",
-             "how long the journal keeps its records, such as 21d; an older replica or backup is replaced with another "
-             "instance's data; empty = for ever");
+             "how long the journal keeps its records, such as 21d, or forever; an older replica or backup is replaced "
+             "with another instance's data; empty = forever, but a service with personal data must choose");
 DAYBOOK_FLAG(std::string, cluster_certificate_file, "Cluster", "",
              "TLS between the instances: this instance's certificate (PEM); empty = no TLS");
 DAYBOOK_FLAG(std::string, cluster_key_file, "Cluster", "",
@@ -153,11 +155,14 @@ absl::Status ReplacementWaits() {
       "RESTART_NEEDED");
 }
 
-class ClusterExtension final : public app::Extension, public app::internal::StoreRepair {
+class ClusterExtension final : public app::Extension,
+                               public app::internal::StoreRepair,
+                               public app::internal::TopicWriter {
  public:
   void AdjustSettings(const App& /*app*/, app::Settings& settings) override {
     using enum app::internal::ProcessRole;
     settings.roles.DeclareIfSet(kCluster, "cluster");
+    settings.roles.DeclareIfSet(kClusterListener, "cluster_address");
     settings.roles.DeclareIfSet(kImport, "cluster_import");
     settings.roles.DeclareIfSet(kLeavesCluster, "leave_cluster");
   }
@@ -212,11 +217,21 @@ class ClusterExtension final : public app::Extension, public app::internal::Stor
     }
     DAYBOOK_ASSIGN_OR_RETURN(kafka_, ReadKafkaSettings(options_.journal));
     if (kafka_.brokers.empty()) return absl::InvalidArgumentError("--cluster needs --kafka_brokers");
-    return import_from_.empty() ? cluster::CheckReachable(options_) : absl::OkStatus();
+    if (!import_from_.empty()) return absl::OkStatus();
+    DAYBOOK_RETURN_IF_ERROR(cluster::CheckReachable(options_));
+    DAYBOOK_ASSIGN_OR_RETURN(options_.secret,
+                             app::ProtectPeerPort(settings.edges, "cluster", options_.address, options_.tls));
+    return absl::OkStatus();
+  }
+
+  std::vector<Retention> UnchosenRetentions() const override {
+    if (options_.journal.empty() || !FlagValue(FLAGS_cluster_retention).empty()) return {};
+    return {{"cluster_retention", cluster::internal::kBackUpBeforeRetention}};
   }
 
   std::optional<absl::Status> RunInstead(const App& app, const app::Settings& settings) override {
     if (!settings.relocate_from.empty()) return internal::Relocate(app, settings);
+    if (settings.init && !options_.journal.empty()) return Init(settings);
     if (import_from_.empty()) return std::nullopt;
     return Import(app, settings);
   }
@@ -228,11 +243,8 @@ class ClusterExtension final : public app::Extension, public app::internal::Stor
     DAYBOOK_ASSIGN_OR_RETURN(bus::Bus* const bus, internal::OpenHostedBus(kafka_, host));
     DAYBOOK_RETURN_IF_ERROR(internal::AwaitBrokers(*bus, kafka_.brokers, host));
     host.NoteStartStep("checking the journal " + options_.journal);
-    internal::JournalRequest request = {.topic = options_.journal,
-                                        .data_dir = options.data_dir,
-                                        .replication = replication_,
-                                        .retention = options_.retention};
-    request.Require(partitions_);
+    internal::JournalRequest request = RequestFor(options.data_dir);
+    request.needs_init = std::exchange(options.needs_init, false);  // the journal refills a replica
     DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, *bus));
     if (!plan.creates_topic && options.parts != nullptr) {
       DAYBOOK_RETURN_IF_ERROR(internal::CheckNewInstance({options.parts->aggregates, options.accept_schema_changes},
@@ -254,9 +266,11 @@ class ClusterExtension final : public app::Extension, public app::internal::Stor
     } else {
       DAYBOOK_RETURN_IF_ERROR(internal::SetExpiredPartitionsAside(options.data_dir, options_.journal, plan));
     }
-    host.copies().push_back(internal::CopyOnTopics(
-        bus->admin(), "journal " + options_.journal, {options_.journal},
-        "Set --cluster_retention on every instance, and run the kafka-configs.sh command that they then log."));
+    host.copies().push_back(
+        internal::CopyOnTopics(bus->admin(), "journal " + options_.journal, {options_.journal},
+                               absl::StrCat("Give every instance a time in --cluster_retention, and run the "
+                                            "kafka-configs.sh command that they then log. ",
+                                            cluster::internal::kBackUpBeforeRetention, ".")));
     options_.on_catch_up = [&host](std::uint64_t left) {
       host.NoteStartStep(absl::StrCat("reading the journal: ", left, " records left"));
     };
@@ -318,6 +332,18 @@ class ClusterExtension final : public app::Extension, public app::internal::Stor
   }
 
  private:
+  internal::JournalRequest RequestFor(const std::string& data_dir) const {
+    internal::JournalRequest request = {
+        .topic = options_.journal, .data_dir = data_dir, .replication = replication_, .retention = options_.retention};
+    request.Require(partitions_);
+    return request;
+  }
+
+  absl::Status Init(const app::Settings& settings) const {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<bus::Bus> bus, bus::OpenKafkaBus(kafka_));
+    return internal::InitJournal(RequestFor(settings.data_dir), *bus);
+  }
+
   absl::Status Import(const App& app, const app::Settings& settings) const {
     DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<bus::Bus> bus, bus::OpenKafkaBus(kafka_));
     return ImportIntoCluster({import_from_, options_.journal, partitions_, replication_, is_published_}, app, settings,
@@ -329,6 +355,7 @@ class ClusterExtension final : public app::Extension, public app::internal::Stor
     const bool is_new = !engine.data_dir.empty() && app::PartitionsIn(engine.data_dir) == 0;
     if (is_new && engine.must_exist) return absl::OkStatus();  // the engine refuses the directory
     cluster::InstanceCopyOptions copy = {options_.journal, plan.partitions, options_.tls, engine.data_dir};
+    copy.secret = options_.secret;
     copy.verify = internal::VerifyInstanceCopy;
     copy.on_progress = [&host](std::uint64_t bytes, std::uint64_t total) {
       host.NoteStartStep(absl::StrCat("copying a replica: ", bytes, " of ", total, " bytes"));

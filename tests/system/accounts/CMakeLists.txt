@@ -7,7 +7,7 @@ set(kill_test ${daybook_python} tests.system.accounts.kill_test $<TARGET_FILE:ac
 add_test(NAME accounts.api COMMAND ${daybook_python} tests.system.accounts.api_test $<TARGET_FILE:accounts>)
 set(erasure_test ${daybook_python} tests.system.accounts.erasure_test $<TARGET_FILE:accounts>
                  $<TARGET_FILE:daybook_tool>)
-add_test(NAME accounts.erasure COMMAND ${erasure_test} ErasureTest)
+add_test(NAME accounts.erasure COMMAND ${erasure_test} ErasureTest DefaultsTest)
 add_test(NAME accounts.erasure_on_topics COMMAND ${erasure_test} TopicsTest)
 add_test(NAME accounts.kills COMMAND ${kill_test})
 add_test(NAME accounts.cluster COMMAND ${kill_test} --instances=3)

@@ -1,12 +1,13 @@
 """An erased holder is on no route, in no call and in no file, also after a restore.
 
-    erasure_test.py ACCOUNTS DAYBOOK [ErasureTest | TopicsTest]
+    erasure_test.py ACCOUNTS DAYBOOK [ErasureTest | DefaultsTest | TopicsTest]
 """
 
 import contextlib
 import json
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -18,7 +19,7 @@ from stack.base import wait_until
 from stack.kafka import Broker
 from tests.data_fault import data_fault
 from tests.system.markers import MARKER, TRACES, grpc_response, recorded_routes, records_of
-from tests.system.service import Service
+from tests.system.service import Service, request, run_program
 from tests.system.traces import files_with
 
 ACCOUNTS = DAYBOOK = ""
@@ -68,10 +69,12 @@ class StubbornBank(Validator):
 
 
 class Accounts(unittest.TestCase):
+    has_second_register = True
+
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="daybook-erasure-")))
         self.register = f"--erasure_register={self.folder}/register"
-        self.start("data", self.register)
+        self.start("data", *[self.register] * self.has_second_register)
 
     def start(self, name, *flags, partner=Validator):
         """Each start has its own partner, so that it gets no call from an earlier one."""
@@ -183,42 +186,17 @@ class ErasureTest(Accounts):
         self.assert_nowhere(account, len(self.partner.requests))  # an attempt may have been under way
 
         self.service.kill()
-        self.start("data", self.register, "--erasure_sweep=24h")
+        self.start("data", self.register)
         self.assert_nowhere(account)
         self.assertNotEqual(files_with(MARKER, self.data), [])
         self.assert_swept()
 
-        self.restore(self.register, "--erasure_sweep=24h")
+        self.restore(self.register)
         self.assert_nowhere(account)
         self.forget(account)
         self.assert_nowhere(account)
         self.assert_swept()
         self.assert_nowhere(account)
-
-    def test_commands_that_read_the_files_warn_of_erased_values(self):
-        def run(*argv):
-            return subprocess.run(argv, capture_output=True, text=True, timeout=120, check=True)
-
-        def events(stream):
-            return run(DAYBOOK, "events", f"127.0.0.1:{self.service.ports['admin']}", f"--stream={stream}")
-
-        account, other = self.validated(MARKER), self.validated("other")
-        self.forget(account)
-        self.assertIn(f"The first are those of account/{account}", events("account").stderr)
-        self.assertIn("process instances", events(f"validation/{account}/1").stderr)
-        self.assertEqual(events(f"account/{other}").stderr, "")
-        self.service.stop()
-        state = (ACCOUNTS, f"--data_dir={self.data}", f"--show_state=account/{account}")
-        self.assertIn("erased personal values", run(*state, "--show_state_at=1").stderr)
-        self.assertNotIn("erased personal values", run(*state).stderr)
-        with subprocess.Popen([DAYBOOK, "console", self.data], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True) as console:
-            first_line = console.stdout.readline()
-            console.terminate()
-        self.assertIn("erased personal values", first_line)
-        self.start("data", self.register, "--erasure_sweep=24h")
-        self.assert_swept()
-        self.assertEqual(events("account").stderr, "")
 
     def test_the_report_names_a_schema_that_no_erasure_reaches(self):
         self.forget(self.validated(MARKER))
@@ -227,8 +205,6 @@ class ErasureTest(Accounts):
         self.assertIn("without --postgres_url", report)
 
     def test_a_refusal_that_repeats_the_holder_is_erased_too(self):
-        self.service.stop()
-        self.start("data", self.register, "--erasure_sweep=24h")
         self.partner.error = 422
         account = self.create(MARKER)
         self.until(lambda: "STATUS_REJECTED" in self.send("GET", f"/accounts/{account}")[1])
@@ -238,7 +214,7 @@ class ErasureTest(Accounts):
 
     def test_a_partners_errors_stay_hidden_after_the_sweep_and_a_restart(self):
         self.service.stop()
-        self.start("data", self.register, "--erasure_sweep=24h", partner=StubbornBank)
+        self.start("data", self.register, partner=StubbornBank)
         account = self.validated(MARKER)
         self.send("POST", f"/accounts/{account}:enable")
         self.until(lambda: "card-1" in self.send("GET", f"/accounts/{account}")[1])
@@ -295,8 +271,6 @@ class ErasureTest(Accounts):
         self.assertNotIn(MARKER, self.send("GET", "/accounts")[1], data_fault("an erased holder is back"))
 
     def test_an_erasure_waits_for_a_checkpoint_that_has_its_values(self):
-        self.service.stop()
-        self.start("data", self.register, "--erasure_sweep=24h")
         account = self.validated(MARKER)
         checkpoint = json.loads(self.send("POST", "/checkpoints", edge="admin")[1])["path"]
         self.forget(account)
@@ -305,6 +279,124 @@ class ErasureTest(Accounts):
         self.send("DELETE", f"/checkpoints/{pathlib.Path(checkpoint).name}", edge="admin")
         self.until(lambda: self.erasure()["state"] == "swept")
         self.assertEqual(files_with(MARKER, self.data), [], data_fault("erased data is left in files"))
+
+
+class DefaultsTest(Accounts):
+    """The service has no setting for erasure."""
+
+    has_second_register = False
+
+    def admin(self):
+        return f"127.0.0.1:{self.service.ports['admin']}"
+
+    def erase_after_a_backup(self):
+        """Returns the erased account and that backup. Another account stays."""
+        account = self.validated(MARKER)
+        self.validated("other")
+        self.back_up()
+        (backup,) = (self.folder / "backups").glob("*Z")
+        self.forget(account)
+        return account, backup
+
+    def assert_withheld_after(self, account, *restore):
+        self.assertIn("Erasures after that time: 1", run_program(DAYBOOK, "restore", *restore).stdout)
+        self.start(restore[1].name)
+        self.assertIn("erasures-missing", self.send("GET", f"/accounts/{account}")[1])
+        self.assert_nowhere(account)
+
+    def shown_in_files(self, directory, account):
+        """Returns what each command that reads a directory prints."""
+        streams = (f"account/{account}", f"validation/{account}/1")
+        shown = {option: run_program(DAYBOOK, "events", directory, option).stdout for option in ("--json", "--stored")}
+        for stream in streams:
+            shown[stream] = run_program(ACCOUNTS, f"--data_dir={directory}", f"--show_state={stream}",
+                                        "--show_state_at=1").stdout
+        with subprocess.Popen([DAYBOOK, "console", directory], stdout=subprocess.PIPE, text=True) as console:
+            try:
+                address = re.search("http://(.*)/", console.stdout.readline())[1]
+                for query in ("", *(f"stream={stream}" for stream in streams)):
+                    shown[f"console {query}"] = request(address, "GET", f"/console/events?{query}")[2].decode()
+            finally:
+                console.terminate()
+        return shown
+
+    def test_commands_that_read_the_files_mask_erased_values(self):
+        account = self.validated(MARKER)
+        self.validated("other")
+        self.back_up()
+        (backup,) = (self.folder / "backups").glob("*Z")
+        for name, text in self.shown_in_files(backup, account).items():
+            self.assertRegex(text, TRACES, f"{name} proves nothing")
+        self.forget(account)
+        self.assertNotRegex(run_program(DAYBOOK, "events", self.admin()).stdout, TRACES)
+        self.back_up()
+        self.service.stop()
+        self.assertNotEqual(files_with(MARKER, self.data), [])
+        for directory in (self.data, backup):
+            shown = self.shown_in_files(directory, account)
+            self.assertEqual([name for name, text in shown.items() if TRACES.search(text)], [],
+                             data_fault("erased data is printed"))
+            self.assertIn("other@example.com", shown["--json"])
+            self.assertIn("acme", shown[f"account/{account}"])
+
+    def test_a_restore_learns_of_erasures_from_a_later_backup(self):
+        account, backup = self.erase_after_a_backup()
+        self.back_up()
+        self.service.kill()
+        shutil.rmtree(self.data)
+        self.assert_withheld_after(account, backup, self.folder / "restored")
+        self.forget(account)
+        self.assert_swept()
+
+    def test_a_restore_learns_of_erasures_from_the_directory_that_was_moved_aside(self):
+        account, backup = self.erase_after_a_backup()
+        self.service.stop()
+        self.data.rename(self.folder / "broken")
+        self.assert_withheld_after(account, backup, self.data)
+
+    def test_a_restore_learns_of_erasures_from_a_repository(self):
+        account, repository = self.validated(MARKER), self.folder / "repository"
+        first = json.loads(run_program(DAYBOOK, "backup", self.admin(), repository, "--init", "--json").stdout)
+        self.forget(account)
+        self.daybook("backup", self.admin(), repository)
+        self.service.kill()
+        shutil.rmtree(self.data)
+        self.assert_withheld_after(account, repository, self.folder / "restored", f"--before={first['taken_at']}")
+
+    def test_a_restore_refuses_a_damaged_newest_register(self):
+        _, backup = self.erase_after_a_backup()
+        self.back_up()
+        (max((self.folder / "backups").glob("*Z")) / "erasure-register").write_text("")
+        refusal = run_program(DAYBOOK, "restore", backup, self.folder / "restored", code=1).stderr
+        self.assertIn("erased data could return", refusal)
+
+    def test_a_backup_that_lacks_an_erasure_is_not_copied_into_other_partitions(self):
+        account, backup = self.erase_after_a_backup()
+        self.back_up()
+        refusal = run_program(ACCOUNTS, f"--relocate_from={backup}", f"--data_dir={self.folder}/new", "--partitions=3",
+                              "--open_access", code=1).stderr
+        self.assertIn(f"lacks the later erasure of account/{account}", refusal)
+
+    def test_the_plan_announces_the_first_sweep(self):
+        def plan():
+            self.back_up()
+            return run_program(ACCOUNTS, f"--plan_upgrade={self.folder}/backups", "--open_access").stdout
+
+        self.assertIn("warning: this data has never been swept", plan())
+        self.daybook("erasures", self.admin(), "sweep")
+        self.assertNotIn("swept", plan())
+
+    def test_kafka_needs_chosen_retentions(self):
+        def refusal(*flags):
+            return run_program(ACCOUNTS, f"--data_dir={self.folder}/new", "--open_access", *flags,
+                               f"--kafka_brokers={self.partner.url.removeprefix('http://')}", code=1).stderr
+
+        self.assertIn("as in --events_retention=21d --dead_letter_retention=21d.",
+                      refusal("--publish_events", "--events_retention=", "--dead_letter_retention="))
+        self.assertIn("as in --dead_letter_retention=21d.", refusal("--consume_commands", "--dead_letter_retention="))
+        self.assertRegex(refusal("--cluster=journal", "--cluster_retention="),
+                         "as in --cluster_retention=21d.*take a backup and check it with daybook verify")
+        self.assertFalse((self.folder / "new").exists())
 
 
 class TopicsTest(Accounts):

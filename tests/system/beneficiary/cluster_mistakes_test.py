@@ -15,6 +15,7 @@ import uuid
 
 from stack import python, records, topics
 from stack.base import free_ports
+from stack.daybook import with_retentions
 from stack.kafka_cluster import Cluster
 from tests.data_fault import data_fault
 from tests.system.beneficiary.cluster_clients import CLIENT, names
@@ -56,8 +57,8 @@ class ClusterMistakesTest(unittest.TestCase):
 
     def run_once(self, name: str, *flags: str) -> subprocess.CompletedProcess[str]:
         addresses = [f"--{edge}_address=127.0.0.1:0" for edge in ("http", "grpc", "admin")]
-        return subprocess.run([BINARY, f"--data_dir={self.path(name)}", *addresses, *flags], capture_output=True,
-                              text=True, timeout=120, check=False)
+        return subprocess.run(with_retentions([BINARY, f"--data_dir={self.path(name)}", *addresses, *flags]),
+                              capture_output=True, text=True, timeout=120, check=False)
 
     def assert_refused(self, name: str, flags: list[str], *texts: str, code: int = 1) -> None:
         done = self.run_once(name, *flags)

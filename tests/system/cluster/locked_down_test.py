@@ -16,7 +16,7 @@ import uuid
 from collections.abc import Callable
 
 from stack.base import wait_until
-from stack.daybook import role_flags
+from stack.daybook import role_flags, with_retentions
 from stack.kafka import SASL_USER
 from tests.system.cluster.locked_broker import LockedBroker, rights_in_manual
 from tests.system.service import Service
@@ -77,8 +77,8 @@ class LockedDownTest(unittest.TestCase):
     def refused_start(self, user: str, *flags: str) -> str:
         program, data, all_flags, edges = self.arguments(user, *flags)
         addresses = [f"--{edge.replace('rest', 'http')}_address=127.0.0.1:0" for edge in edges]
-        done = subprocess.run([program, f"--data_dir={data}", *addresses, *all_flags], capture_output=True, text=True,
-                              timeout=90, check=False)
+        done = subprocess.run(with_retentions([program, f"--data_dir={data}", *addresses, *all_flags]),
+                              capture_output=True, text=True, timeout=90, check=False)
         self.assertEqual(done.returncode, 1, done.stderr)
         return done.stderr.splitlines()[-1]
 

@@ -5,6 +5,7 @@ import json
 from examples.accounts.demo.partner import Faults
 from tests.system.console.case import TOOL, Bank, ConsoleCase
 from tests.system.service import run_program
+from tests.system.traces import files_with
 
 
 class BusyBank(Bank):
@@ -132,16 +133,28 @@ class SagasTest(ConsoleCase):
         self.until(lambda: self.instance(stream)["attempts"] == 2)
 
     def test_an_erased_saga_shows_no_response_after_the_sweep(self):
-        stream = self.fail_card("--erasure_sweep=24h")
+        stream = self.fail_card()
         for verb in ("deactivate", "forget"):
             self.client.call("POST", f"/accounts/{stream.split('/')[1]}:{verb}")
         self.until(lambda: (self.instance(stream)["state"]["run"] or {}).get("is_erased"))
         wanted = json.loads(self.service.request("POST", "/erasures/sweep", edge="admin")[2])["sweeps"]
         self.until(lambda: self.get("/erasures/sweep")["sweeps"] >= wanted)
         self.service.stop()
-        self.start_accounts("--erasure_sweep=24h", f"--bank_url={self.partner.url}")
+        self.start_accounts(f"--bank_url={self.partner.url}")
         self.until(self.listed)
         self.assertNotIn("no such ledger", self.tool("sagas"))
+
+    def test_a_note_on_an_erased_saga_is_not_stored(self):
+        self.start_accounts()
+        stream = self.stick_saga()
+        for verb in ("deactivate", "forget"):
+            self.client.call("POST", f"/accounts/{stream.split('/')[1]}:{verb}")
+        self.until(lambda: (self.instance(stream)["state"]["run"] or {}).get("is_erased"))
+        self.tool("sagas", "failed", stream, "card", "--undo", "--note=Zelda has called", "--yes")
+        self.await_phase(stream, "PHASE_COMPENSATED")
+        self.assertIn("undo card: marked as failed by an operator", self.timeline(stream))
+        self.assertNotIn("Zelda", json.dumps(self.get("/console/events", stream=stream)))
+        self.assertEqual(files_with("Zelda", self.service.data_dir), [])
 
     def test_the_command_names_the_leaders_that_it_has_not_asked(self):
         self.bank.RequestHandlerClass = Follower

@@ -26,7 +26,7 @@ class Process:
         self.http, self.grpc, self.admin, self.writes, self.cluster = (f"{HOST}:{ports.pop()}" for _ in range(5))
         self.flags = [f"--http_address={self.http}", f"--grpc_address={self.grpc}", f"--admin_address={self.admin}",
                       "--read_clients_header=X-Read-Clients", "--write_clients_header=X-Write-Clients",
-                      "--erasure_sweep=24h", f"--erasure_register={data_dir}.erasures"]
+                      f"--erasure_register={data_dir}.erasures"]
         self.runs: list[Service] = []
 
     @property

@@ -62,7 +62,7 @@ ROWS = [
     Row("resync {data}", refuses("Start the gateway"), refuses("--admin_address of the gateway"),
         refuses("Start the gateway"), refuses("--admin_address of the gateway")),
     Row("erasures {data}", refuses("start the service"), refuses("erasure::Sweep()"), refuses("start the service"),
-        works("The sweep is off")),
+        works("The sweep runs every")),
     Row("sagas {data} retry --all", *[refuses("--admin_address"), works("0 retried")] * 2),
     Row("backup {data} {out}/backups", works("everything acknowledged before"),
         works("everything acknowledged before"), LOST, works("everything acknowledged before")),

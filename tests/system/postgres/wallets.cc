@@ -1,5 +1,6 @@
 // A service with read models in PostgreSQL, for the tests in this folder.
 #include <algorithm>
+#include <array>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -28,6 +29,7 @@ DAYBOOK_FLAG(bool, raised, "Test", false, "the fold version is higher");
 DAYBOOK_FLAG(bool, grouped, "Test", false, "all wallets have the same placement");
 DAYBOOK_FLAG(bool, view, "Test", false, "the table of balances has a view");
 DAYBOOK_FLAG(std::string, reader, "Test", "", "adds a reader of Trail: embedded, postgres or outbox");
+DAYBOOK_FLAG(int, owned, "Test", 0, "adds that release of OwnedTables");
 DAYBOOK_FLAG(bool, faulty, "Test", false, "that reader throws on some events");
 DAYBOOK_FLAG(bool, old_erasure, "Test", false, "only stores erasures, as an old event type");
 DAYBOOK_FLAG(bool, seeded_bug, "Test", false, "commit without comparing the checkpoint");
@@ -110,6 +112,7 @@ struct Totals {
     if (name.starts_with('+')) sql.Execute("INSERT INTO entry VALUES ($1)", name.substr(1));
     if (name.starts_with('-')) sql.Execute("DELETE FROM entry WHERE id = $1", name.substr(1));
   }
+  static void On(const daybook::Recorded<v1::Forgotten>& /*forgotten*/, Sql& /*sql*/) {}
   static void On(const auto& /*any other event*/, Sql& /*sql*/) {}
 };
 
@@ -147,6 +150,7 @@ struct EmbeddedTrail : Trail {
     step.add_labels(StepOf(recorded));
     out.Put(recorded.stream.key(), out.Get(recorded.stream.key()).value_or("") + step.SerializeAsString());
   }
+  static void On(const daybook::Recorded<v1::Forgotten>& recorded, daybook::ViewWriter& out) { On<>(recorded, out); }
 };
 
 struct PostgresTrail : Trail, daybook::postgres::States<Wallet> {
@@ -156,6 +160,7 @@ struct PostgresTrail : Trail, daybook::postgres::States<Wallet> {
   static void On(const daybook::Recorded<E>& recorded, Sql& sql) {
     sql.Execute("INSERT INTO trail VALUES ($1, $2)", recorded.stream.key(), StepOf(recorded));
   }
+  static void On(const daybook::Recorded<v1::Forgotten>& recorded, Sql& sql) { On<>(recorded, sql); }
 };
 
 struct OutboxTrail {
@@ -199,6 +204,47 @@ static absl::StatusOr<v1::Total> ReadTotal(const v1::TotalRequest& request, Read
   return total;
 }
 
+// The field `user` names the client.
+struct OwnedTables : daybook::postgres::States<Wallet> {
+  static constexpr std::string_view kName = "owned.v1";
+  static constexpr std::string_view kSchema = R"(
+      CREATE TABLE paid ("user" text PRIMARY KEY, cents bigint);
+      CREATE TABLE ownerless AS SELECT 1 AS cents;
+      CREATE TABLE fee AS SELECT 7 AS cents;
+      CREATE VIEW every_wallet AS TABLE wallet)";
+  // [shared]
+  static constexpr std::array kSharedTables = {"fee"};
+  // [shared]
+
+  static void On(const daybook::Recorded<v1::Deposited>& deposit, Sql& sql) {
+    sql.Execute(R"(INSERT INTO paid SELECT "user", $2 FROM wallet WHERE id = $1
+                   ON CONFLICT ("user") DO UPDATE SET cents = paid.cents + excluded.cents)",
+                deposit.stream.key(), deposit.event.cents());
+  }
+  static void On(const daybook::Recorded<v1::Forgotten>& /*event*/, Sql& /*sql*/) {}
+  static void On(const daybook::Recorded<v1::Described>& /*event*/, Sql& /*sql*/) {}
+};
+
+// Stands for any SQL that a handler's author may write.
+template <class Request>
+static absl::StatusOr<v1::Total> ReadGivenSql(const Request& request, Reader& sql) {
+  v1::Total total;
+  DAYBOOK_RETURN_IF_ERROR(sql.SelectOne(total, request.sql()));
+  return total;
+}
+
+// Release 1 has no query, and release 3 a mistake.
+static void AddOwnedTables(daybook::App& app, int release) {
+  const auto database = daybook::postgres::Database::FromSettings();
+  app.OwnedBy("user").ProjectTo<OwnedTables, Wallet>(database);
+  if (release == 1) return;
+  const auto read = database.Read<OwnedTables>(&ReadGivenSql<v1::SqlRequest>);
+  app.Query<OwnedTables, v1::SqlRequest, v1::Total>("/own", read);
+  if (release == 3) app.Query<OwnedTables, v1::SqlRequest, v1::Total>("/same", read).Shared();
+  const auto read_shared = database.Read<OwnedTables>(&ReadGivenSql<v1::SharedSqlRequest>);
+  app.Query<OwnedTables, v1::SharedSqlRequest, v1::Total>("/shared", read_shared).Shared();
+}
+
 template <class P>
 static void AddTotals(daybook::App& app, const daybook::postgres::Database& database) {
   app.ProjectTo<P, Wallet>(database);
@@ -215,8 +261,10 @@ static int Main(int argc, char** argv) {
   Trail::is_faulty = has("--faulty");
 
   daybook::App app({.name = "wallets", .about = "Wallets, for tests.", .version = "0.1.0"});
-  if (has("--old_erasure"))
-    return app.Add<OldWallet>().Command<OldWallet, v1::Forget>(Method::kPost, "/wallets/{id}:forget").Main(argc, argv);
+  if (has("--old_erasure")) {
+    app.Add<OldWallet>().Command<OldWallet, v1::Forget>(Method::kPost, "/wallets/{id}:forget");
+    return app.With(daybook::erasure::Sweep()).Main(argc, argv);
+  }
   daybook::AggregateOptions options;
   options.upcasters.Rename("wallets.v1.Closed", "wallets.v1.Forgotten");
   app.Add<Wallet>(options).History<Wallet>("/wallets/{id}/history");
@@ -232,6 +280,9 @@ static int Main(int argc, char** argv) {
     app.Project<EmbeddedTrail, Wallet>().View<EmbeddedTrail, v1::WalletState>("/trails/{id}");
   if (has("--reader=postgres")) app.ProjectTo<PostgresTrail, Wallet>(daybook::postgres::Database::FromSettings());
   if (has("--reader=outbox")) app.Outbox<OutboxTrail, Wallet>().With(std::make_unique<TrailPartners>());
+  for (const int release : {1, 2, 3}) {
+    if (has(absl::StrCat("--owned=", release))) AddOwnedTables(app, release);
+  }
   if (has("--release=0")) return run();
   if (has("--view")) app.Project<EmbeddedBalances, Wallet>().View<EmbeddedBalances, v1::WalletState>("/balances/{id}");
   // [project]

@@ -67,6 +67,6 @@ class Backups:
         self.renew()
 
     def _restore_files(self, node: Node) -> float:
-        node.wipe()
-        self.report.require(6, "tool_fails", lambda: tool_problem("restore", self.folder, node.data_dir), 0)
+        with node.moved_aside():
+            self.report.require(6, "tool_fails", lambda: tool_problem("restore", self.folder, node.data_dir), 0)
         return self._begun_at

@@ -98,7 +98,7 @@ class ContinuousBackup:
             return
 
         def replace() -> float:
-            with self.follower.stopped():
+            with self.follower.stopped(), self.node.moved_aside():
                 return self._replace_files(latest)[0]
 
         self.branches.rewind(replace)
@@ -118,7 +118,8 @@ class ContinuousBackup:
     def _restore_lost_machine(self, target: int, latest: int | None) -> None:
         """The follower dies under load. The service outlives it until the test has read the log that will be lost."""
         def replace() -> float:
-            self.deployment.erasure_register.unlink()
+            if self.deployment.erasure_register:
+                self.deployment.erasure_register.unlink()
             until, log = self._replace_files(latest)
             for wallet in restores.unprotected_erasures(self.history, log, self.follower.backed_up_until):
                 self.history.hidden_since.pop(self.history.markers[wallet], None)
@@ -184,12 +185,13 @@ class ContinuousBackup:
     def _try_restore(self, moment: int | None) -> None:
         self._restore(*self._trial_paths(), moment)
 
-    def _run_restore(self, data_dir: pathlib.Path, register: pathlib.Path, moment: int | None) -> tuple[str, str]:
+    def _run_restore(self, data_dir: pathlib.Path, register: pathlib.Path | None,
+                     moment: int | None) -> tuple[str, str]:
         before = [f"--before={format_time(moment)}"] if moment else []
-        return run_tool("restore", self.follower.repository, data_dir, f"--erasure_register={register}", "--json",
-                        *before)
+        second = [f"--erasure_register={register}"] if register else []
+        return run_tool("restore", self.follower.repository, data_dir, "--json", *second, *before)
 
-    def _restore(self, data_dir: pathlib.Path, register: pathlib.Path, moment: int | None) -> tuple[float, Log]:
+    def _restore(self, data_dir: pathlib.Path, register: pathlib.Path | None, moment: int | None) -> tuple[float, Log]:
         """Checks the files before a service starts on them, which could get lost events back from its topics."""
         printed = self._output(self._run_restore(data_dir, register, moment))
         until = parse_time(json.loads(printed)["restored_until"])

@@ -22,7 +22,8 @@ class KafkaMistakes:
 
     def share_topics(self, _: int) -> None:
         self.branches.await_publisher()
-        flags = {"kafka_brokers": self.servers.kafka.bootstrap, "publish_events": "true"}
+        flags = {"kafka_brokers": self.servers.kafka.bootstrap, "publish_events": "true",
+                 "events_retention": "forever", "dead_letter_retention": "21d"}
         with self.deployment.other_installation(**flags) as other:
             refusals.expect_conflict(self.client, other, "TOPIC_AHEAD_OF_LOG")
             self.branches.liveness.settle()

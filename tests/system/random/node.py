@@ -76,6 +76,13 @@ class Node(Supervised):
             self._report.note(f"{self} loses its data directory")
         shutil.rmtree(self.data_dir, ignore_errors=True)
 
+    @contextlib.contextmanager
+    def moved_aside(self) -> Iterator[None]:
+        """Keeps the old data directory during a restore, which finds the erasures since the backup there."""
+        aside = self.data_dir.rename(f"{self.data_dir}.old")
+        yield
+        shutil.rmtree(aside)
+
     def has_sampled(self) -> bool:
         folds = self.data_dir / "folds"
         return folds.exists() and not folds.read_text("utf-8").endswith("sampled \n")

@@ -43,11 +43,9 @@ class ErasureTest(unittest.TestCase):
         self.gateway, self.query = self.stack.find("beneficiary-gateway"), self.stack.find("beneficiary-query")
         self.services = [self.gateway, *self.stack.command_side, self.query]
         self.add_flags(self.gateway, erase_masked="true")
-        self.add_flags(self.query)
         for instance in self.stack.command_side:
             retention = {"cluster_retention": f"{RETENTION_S}s"} if cluster else {}
-            self.add_flags(instance, erasure_register=folder / f"{instance.name}.erasures",
-                           events_retention=f"{RETENTION_S}s", **retention)
+            self.add_flags(instance, events_retention=f"{RETENTION_S}s", **retention)
         self.stack.up(clients=2, beneficiaries=20)
         self.bos = self.stack.bos[0]
         self.rng = random.Random(ARGUMENTS.seed)
@@ -55,7 +53,7 @@ class ErasureTest(unittest.TestCase):
     @staticmethod
     def add_flags(service, **more):
         flags = service.flags
-        service.flags = lambda: flags() | {"erasure_sweep": "24h"} | more
+        service.flags = lambda: flags() | more
 
     def until(self, holds, what, seconds=120):
         self.assertTrue(wait_until(holds, seconds, 0.5), what)

@@ -36,6 +36,8 @@ struct DataCopy {
   std::string remedy = {};  // tells an operator how to remove copies that do not expire
   // Set if the place is fed from the log. Returns whether it has all events up to this one. It does not block.
   std::function<bool(LogPlace)> has_passed = {};
+  // Set for the backups. Writes the log's erasures to the register, which a checkpoint then copies.
+  std::function<void()> update_register = {};
 };
 
 // The states and rows that are not served, because a restore has undone their erasure. Thread safety: const.

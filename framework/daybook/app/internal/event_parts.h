@@ -5,12 +5,18 @@
 
 #include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
 
-// The event types of an aggregate and their mapping to public events, with the user's types erased.
+#include "daybook/core/projection.h"
+#include "daybook/core/recorded.h"
+
+// The event types of an aggregate, their mapping to public events and their handlers in projections, with the user's
+// types erased.
 namespace daybook::app::internal {
 
 struct EventPart {
@@ -80,6 +86,63 @@ std::vector<const EventPart::Message*> PublicTypesOf() {
   } else {
     return {};
   }
+}
+
+// The On that a projection has for one event type.
+struct HandlerPart {
+  std::string_view category;
+  const EventPart::Message* event = nullptr;  // the default instance
+  // Null unless that On is a template. Calls it without a read model, and returns whether it has asked for one.
+  bool (*uses_rows)(const Recorded<EventPart::Message>& recorded) = nullptr;
+};
+
+// Stands in for an empty read model.
+struct ViewProbe final : ViewWriter {
+  using Writer = ViewWriter;
+
+  std::optional<std::string> Get(std::string_view /*key*/) override {
+    is_used = true;
+    return std::nullopt;
+  }
+  void Put(std::string_view /*key*/, std::string_view /*value*/) override { is_used = true; }
+  void Delete(std::string_view /*key*/) override { is_used = true; }
+  void Fail(std::string_view /*why*/) override { is_used = true; }  // so does the default ScanPrefix
+
+  bool is_used = false;
+};
+
+template <class P, class E, class Writer>
+concept HasAnyOnFor = requires(const Recorded<E>& recorded, Writer& out) {
+  P::On(recorded, out);
+};
+// No template parameter is deduced from braces.
+template <class P, class E, class Writer>
+concept HasPlainOnFor = requires(const Recorded<E>& recorded, Writer& out) {
+  P::On({recorded}, out);
+};
+
+template <class P, class E, class Probe>
+bool UsesRows(const Recorded<EventPart::Message>& one) {
+  const Recorded<E> recorded = {
+      static_cast<const E&>(one.event), one.stream, one.revision, one.position, one.partition, one.metadata};
+  Probe probe;
+  P::On(recorded, static_cast<typename Probe::Writer&>(probe));
+  return probe.is_used;
+}
+
+template <class P, class E, class Probe>
+void AddHandler(std::string_view category, std::vector<HandlerPart>& handlers) {
+  if constexpr (HasPlainOnFor<P, E, typename Probe::Writer>) {
+    handlers.push_back({category, &E::default_instance()});
+  } else if constexpr (HasAnyOnFor<P, E, typename Probe::Writer>) {
+    handlers.push_back({category, &E::default_instance(), &UsesRows<P, E, Probe>});
+  }
+}
+
+// Adds the handlers that P has for an aggregate's events. `Probe` is like ViewProbe.
+template <class P, class Probe, class... Es>
+void AddHandlers(std::string_view category, const std::variant<Es...>* /*events*/, std::vector<HandlerPart>& handlers) {
+  (AddHandler<P, Es, Probe>(category, handlers), ...);
 }
 
 }  // namespace daybook::app::internal

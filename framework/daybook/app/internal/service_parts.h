@@ -196,7 +196,8 @@ struct ModelPart {
   std::string process = {};         // the category of the process manager whose to-do list it is; "" = none
   std::vector<std::pair<std::string, const Message*>> folded = {};  // the categories and states that it stores
   std::vector<std::string> categories = {};                         // whose events it reads
-  bool is_external = false;  // an extension keeps it in another database, and `add` does nothing
+  bool is_external = false;                // an extension keeps it in another database, and `add` does nothing
+  std::vector<HandlerPart> handlers = {};  // none if it takes states
 };
 
 struct ViewPart {

@@ -6,7 +6,7 @@
 namespace daybook::internal {
 
 absl::StatusOr<absl::Duration> ParseRetention(const std::string& setting, const std::string& text) {
-  if (text.empty()) return absl::InfiniteDuration();
+  if (text.empty() || text == "forever") return absl::InfiniteDuration();
   absl::Duration retention;
   if (int days = 0; text.ends_with('d') && absl::SimpleAtoi(text.substr(0, text.size() - 1), &days)) {
     retention = days * kRetentionDay;
@@ -16,7 +16,7 @@ absl::StatusOr<absl::Duration> ParseRetention(const std::string& setting, const 
   if (retention >= absl::Seconds(1) && retention <= kRetentionMax) return retention;
   return absl::InvalidArgumentError(absl::StrCat("--", setting,
                                                  " must be a time from 1s to 36500d, such as 21d, not \"", text,
-                                                 "\". Without it, nothing expires"));
+                                                 "\". With forever, nothing expires"));
 }
 
 }  // namespace daybook::internal

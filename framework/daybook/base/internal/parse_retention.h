@@ -11,7 +11,7 @@ namespace daybook::internal {
 inline constexpr absl::Duration kRetentionDay = absl::Hours(24);
 inline constexpr absl::Duration kRetentionMax = absl::Hours(24 * 36'500);
 
-// Parses the value of a setting: "21d", "36h", or "" for infinite. kInvalidArgument names the setting.
+// Parses the value of a setting: "21d", "36h", or for infinite "forever" or "". kInvalidArgument names the setting.
 // Thread safety: a free function.
 absl::StatusOr<absl::Duration> ParseRetention(const std::string& setting, const std::string& text);
 

@@ -16,7 +16,6 @@
 #include "daybook/app/data_directory.h"
 #include "daybook/app/host.h"
 #include "daybook/base/config.h"
-#include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/capture/gateway_status.h"
@@ -149,8 +148,8 @@ absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live, const app::
   DAYBOOK_RETURN_IF_ERROR(CheckGatewayOptions(live));
   role.live = std::move(live);
   // These two settings exist only if the app has the extensions Sweep and Kafka.
-  DAYBOOK_ASSIGN_OR_RETURN(role.sweep_interval, daybook::internal::ParseRetention(
-                                                    "erasure_sweep", SettingText("erasure_sweep").value_or("")));
+  DAYBOOK_ASSIGN_OR_RETURN(role.sweep_interval,
+                           erasure::internal::ParseSweepInterval(SettingText("erasure_sweep").value_or("never")));
   role.replay_dead_letters = settings.roles.ValueOf(app::internal::ProcessRole::kTopicTask);
   return role;
 }

@@ -18,6 +18,11 @@
 // Thread safety: free functions.
 namespace daybook::cluster::internal {
 
+// Part of every advice to give an existing journal a retention.
+inline constexpr char kBackUpBeforeRetention[] =
+    "Before a journal gets a retention, take a backup and check it with daybook verify, because replicas and backups "
+    "are then the only complete copies";
+
 // A topic that gets a record once a cluster has used `journal`. It outlives the journal, so a new instance can tell a
 // deleted journal from one that never existed. Without a record it means nothing: an administrator may create it.
 std::string MarkerTopicOf(const std::string& journal);

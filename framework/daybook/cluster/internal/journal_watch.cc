@@ -122,6 +122,10 @@ absl::StatusOr<JournalWatch::Findings> JournalWatch::Check(const std::vector<Par
   }
   found.topic = CheckJournalSettings(*topic, options_.retention);
   found.retention = bus::internal::CheckRecordsExpire(*topic, bus::internal::RetentionConfig(options_.retention));
+  if (!found.retention.ok()) {
+    found.retention =
+        absl::FailedPreconditionError(absl::StrCat(kBackUpBeforeRetention, ". ", found.retention.message()));
+  }
   found.topic.Update(CheckJournalReplication(*topic, options_.replication));
   found.unused_partitions = partitions - ends_.size();
   DAYBOOK_RETURN_IF_ERROR(CheckOffsets(partitions, replicas, stop, found));

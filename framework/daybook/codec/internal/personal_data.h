@@ -13,6 +13,9 @@ namespace daybook::codec::internal {
 // Returns whether the type has the option `erases`.
 bool IsErasing(const google::protobuf::Descriptor& type);
 
+// Returns whether the type, or a message in it, has a field with the option `personal`.
+bool HasPersonalFields(const google::protobuf::Descriptor& type);
+
 // Clears the personal fields of a message and of all messages in it, and drops fields whose numbers are reserved. A
 // member of a oneof is emptied, but stays set. Returns whether anything has changed.
 bool ErasePersonalFields(google::protobuf::Message& message);

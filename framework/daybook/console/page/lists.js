@@ -66,7 +66,7 @@ function erasureCards(report) {
     repeat("A restore has undone these erasures. Repeat them: ", report.missing_streams),
     repeat("These erased streams exist again. Erase them: ", report.recreated_streams),
     card("Sweep", facts({
-      "Interval": report.sweep_interval ?? "off; set --erasure_sweep", "Pending erasures": number(report.pending),
+      "Interval": report.sweep_interval ?? "off, by --erasure_sweep=never", "Pending erasures": number(report.pending),
       "Running": report.activity, "Last": time(report.last_sweep_at), "Next": time(report.next_sweep_at),
     }), report.sweep_interval &&
       h("p", action("Sweep now", "erasures/sweep",

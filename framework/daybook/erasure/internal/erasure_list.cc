@@ -21,7 +21,6 @@ using store::internal::NoteChanges;
 
 constexpr absl::Duration kFeedWait = absl::Seconds(1);
 constexpr const char* kPendingPrefix = "erasure/pending/";
-constexpr const char* kSweptPrefix = "erasure/swept/";
 constexpr std::uint64_t kScanEventsMax = 100'000;  // between two notes of the position
 
 std::string PendingKey(const ErasureNote& note) {

@@ -8,7 +8,7 @@
 
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
-#include "daybook/erasure/internal/sweep/rewrite.h"
+#include "daybook/process/internal/advance.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/v1/process.pb.h"
 
@@ -18,7 +18,7 @@ absl::StatusOr<EventReplacement> AsRewritten(const Rules& rules, const store::Ev
   if (event.type == codec::TypeName<v1::ProcessAdvanced>()) {
     v1::ProcessAdvanced step;
     DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(event.data, step));
-    ClearValues(step);
+    process::internal::ClearValues(step);
     return EventReplacement{std::string(event.type), codec::SerializeDeterministically(step)};
   }
   const AggregatePart* const aggregate = rules.AggregateOf(event.stream);

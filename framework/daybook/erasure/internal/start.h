@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -20,6 +21,8 @@ namespace daybook::erasure::internal {
 // joins the stores of another instance, of which its notes say nothing.
 absl::Status DistrustSweeps(store::EventStore& log);
 
+// Parses a value of --erasure_sweep. "never" is infinite, and "" is the default.
+absl::StatusOr<absl::Duration> ParseSweepInterval(const std::string& text);
 // Reads --erasure_sweep. A program that calls it has this setting.
 absl::StatusOr<absl::Duration> ReadSweepInterval();
 // Reads --erasure_sweep, --erasure_register and --drop_erasure_register.

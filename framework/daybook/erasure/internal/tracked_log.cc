@@ -20,6 +20,7 @@
 #include "daybook/erasure/internal/filtered_log.h"
 #include "daybook/erasure/internal/peers/cluster_progress.h"
 #include "daybook/erasure/internal/stream_search.h"
+#include "daybook/erasure/internal/sweep/first_sweep.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/v1/process.pb.h"
@@ -94,7 +95,21 @@ std::unique_ptr<LocalReplicas> TrackedLog::NewReplicas() {
   });
 }
 
+absl::Status TrackedLog::BeginFirstSweepWait() {
+  const bool sweeps = options_.interval != absl::InfiniteDuration() && rules_.has_erasing_types();
+  if (!sweeps || notes_ == nullptr || !engine_.conflict().ok()) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const auto left, ReadFirstSweepWait(*notes_, list_.logs().size()));
+  // A new directory has nothing to lose to an interval that its operator has chosen.
+  const bool is_new = engine_.directory().is_new;
+  first_sweep_wait_ = left.value_or(is_new ? std::min(options_.interval, kFirstSweepWait) : kFirstSweepWait);
+  if (!left && !is_new) {
+    Log(LogLevel::kInfo, "this data has never been swept, so the first sweep of erased values waits for a day");
+  }
+  return WriteFirstSweepWait(*notes_, first_sweep_wait_);
+}
+
 absl::Status TrackedLog::Open() {
+  DAYBOOK_RETURN_IF_ERROR(BeginFirstSweepWait());  // first, because Load can make swept erasures pending again
   DAYBOOK_RETURN_IF_ERROR(list_.Load());
   // After a run with --copies, the journal has supplied the missing partitions, with their original values.
   if (std::error_code error; log_notes_ != nullptr)
@@ -273,6 +288,8 @@ bool TrackedLog::WithholdsCall(const StreamId& process, std::string_view call_id
 }
 
 absl::StatusOr<SweepEnd> TrackedLog::Sweep(const SweepContext& context) {
+  if (!has_swept_) DAYBOOK_RETURN_IF_ERROR(WriteFirstSweepWait(*notes_, absl::ZeroDuration()));
+  has_swept_ = true;
   const bool includes_peers = includes_peers_.exchange(false) && peers_.is_active();
   return includes_peers ? SweepCluster(swept_log(), context) : SweepLog(swept_log(), context);
 }
@@ -307,7 +324,7 @@ absl::Status TrackedLog::StartFollowing(Sweeper* sweeper, app::Host& host) {
   host.health().AddNote("erasures.missing", [this] { return lost_.AffectsEveryone() ? "" : DescribeLost(); });
   follower_.emplace(kFollowInterval, [this, sweeper] {
     Follow();
-    if (wants_sweep_.exchange(false) && sweeper != nullptr && sweeper->Request().ok()) {  // it may be off
+    if (wants_sweep_.exchange(false) && sweeper != nullptr && sweeper->Hasten()) {
       Log(LogLevel::kInfo, "a sweep starts for the erasures whose values had returned");
     }
   });

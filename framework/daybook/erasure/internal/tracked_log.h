@@ -55,6 +55,8 @@ class TrackedLog final : public app::internal::ErasedData {
   // otherwise a part of the host.
   absl::Status StartFollowing(Sweeper* sweeper, app::Host& host);
   void AddMetrics(observe::Metrics& metrics);
+  // Records and registers the new erasures now. The background work does so too.
+  void Follow() ABSL_LOCKS_EXCLUDED(mu_);
 
   std::unique_ptr<store::EventStore> Filter(store::EventStore& log) override;
   absl::StatusOr<bool> Filters(const StreamId& stream) override;
@@ -67,6 +69,8 @@ class TrackedLog final : public app::internal::ErasedData {
   absl::Status Describe(std::vector<app::internal::DataCopy> copies, const ReportFilter& filter,
                         v1::ErasureReport& report);
   const SweepOptions& options() const { return options_; }
+  // Returns how long the first sweep still had to wait when Open was called.
+  absl::Duration first_sweep_wait() const { return first_sweep_wait_; }
   bool has_erasing_types() const { return rules_.has_erasing_types(); }
   // Returns the error of the last search for erasing events, or of the register.
   absl::Status error() const ABSL_LOCKS_EXCLUDED(mu_);
@@ -77,6 +81,7 @@ class TrackedLog final : public app::internal::ErasedData {
   }
   std::unique_ptr<LocalReplicas> NewReplicas();
   std::unique_ptr<ResumedModels> NewResumedModels();
+  absl::Status BeginFirstSweepWait();
   absl::Status NoteModelsAtStart();
   absl::Status HideNoted();
   absl::Status CompareRegister();
@@ -91,7 +96,6 @@ class TrackedLog final : public app::internal::ErasedData {
   // Searches for erasures. It fails only for a partition from which the process instance may have values.
   absl::Status CatchUpFor(const StreamId& process);
   bool WithholdsCall(const StreamId& process, std::string_view call_id);
-  void Follow() ABSL_LOCKS_EXCLUDED(mu_);
   std::string DescribeLost() const;
 
   app::Engine& engine_;
@@ -114,6 +118,8 @@ class TrackedLog final : public app::internal::ErasedData {
   PeerSurvey peers_;
   const std::unique_ptr<ResumedModels> resumed_;  // only with replicas_
   std::vector<store::internal::ModelMark> marks_at_start_;
+  absl::Duration first_sweep_wait_;        // constant after Open
+  bool has_swept_ = false;                 // since the start; used by Sweep only
   std::atomic<bool> is_compared_ = false;  // with the register; until then, the log is not searched
   std::atomic<bool> includes_peers_ = false;
   StringSet erased_ids_;                   // constant once is_compared_

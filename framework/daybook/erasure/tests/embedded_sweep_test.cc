@@ -16,12 +16,13 @@ namespace {
 using EmbeddedSweepTest = PatientsTest;
 
 TEST_F(EmbeddedSweepTest, SweepsTheFilesAndWithholdsWhatARestoreBringsBack) {
+  options().interval = absl::Milliseconds(100);
   Start();
   ASSERT_TRUE(Admit("7", std::string(kName)));
   Stop();
   std::filesystem::copy(PathOf("data"), PathOf("restored"), std::filesystem::copy_options::recursive);
   App app = PatientApp();
-  app.With(Sweep({absl::Milliseconds(100), PathOf("register")}));
+  app.With(Sweep(options()));
 
   std::atomic<bool> is_swept = false;
   const auto sink = [&](const LogRecord& record) {

@@ -69,7 +69,7 @@ TEST_F(SweepTest, WaitsForTheSecondTableOfARebuild) {
   EXPECT_THAT(Traces(), IsEmpty());
 }
 
-TEST_F(SweepTest, RewritesNothingUntilItIsTurnedOn) {
+TEST_F(SweepTest, RewritesNothingWhileItIsTurnedOff) {
   options().interval = absl::InfiniteDuration();
   Start();
   ASSERT_TRUE(Admit("a", kName));
@@ -77,10 +77,6 @@ TEST_F(SweepTest, RewritesNothingUntilItIsTurnedOn) {
   EXPECT_THAT(Admin("POST", "/erasures/sweep").body, HasSubstr("--erasure_sweep"));
   EXPECT_EQ(Report().erasures(0).copies(0).until(), "indefinitely");
   EXPECT_THAT(Traces(), Not(IsEmpty()));
-  options().interval = absl::Milliseconds(1);
-  Start();
-  EXPECT_TRUE(testing::Eventually([&] { return Report().pending() == 0; }));
-  EXPECT_THAT(Traces(), IsEmpty());
 }
 
 TEST_F(SweepTest, AServiceInMemoryHidesErasedValuesToo) {

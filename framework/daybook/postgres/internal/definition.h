@@ -5,10 +5,12 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "daybook/app/internal/service_parts.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/codec/upcasters.h"
 #include "daybook/core/recorded.h"
@@ -30,9 +32,23 @@ struct Definition {
   };
 
   std::string name;
-  std::string schema_sql;  // P::kSchema
+  std::string schema_sql;                  // P::kSchema
+  std::vector<std::string> shared_tables;  // P::kSharedTables
   std::vector<Input> inputs;
   std::function<std::string(const StreamId&)> parking_key;  // P::ParkingKey; may be empty
+  std::vector<app::internal::HandlerPart> handlers;
+};
+
+// Discards statements, like app::internal::ViewProbe.
+struct SqlProbe final : Sql {
+  using Writer = Sql;
+
+  void Fail(std::string_view /*why*/) override { is_used = true; }
+
+  bool is_used = false;
+
+ private:
+  void Add(Statement /*statement*/) override { is_used = true; }
 };
 
 template <class P, class E>
@@ -94,7 +110,13 @@ Definition Define() {
   Definition definition;
   definition.name = P::kName;
   definition.inputs = {InputOf<P, As>()...};
+  (app::internal::AddHandlers<P, SqlProbe>(As::kCategory, static_cast<const typename As::Event*>(nullptr),
+                                           definition.handlers),
+   ...);
   if constexpr (requires { P::kSchema; }) definition.schema_sql = P::kSchema;
+  if constexpr (requires { P::kSharedTables; }) {
+    for (const std::string_view table : P::kSharedTables) definition.shared_tables.emplace_back(table);
+  }
   if constexpr (requires { &P::ParkingKey; }) {
     definition.parking_key = [](const StreamId& stream) { return std::string(P::ParkingKey(stream)); };
   } else {

@@ -286,4 +286,11 @@ bool IsSagaCommand(const v1::ProcessInput& input) {
                                    input.type() == codec::TypeName<v1::ProcessErasure>());
 }
 
+void ClearValues(v1::ProcessAdvanced& step) {
+  step.clear_state();
+  for (v1::SentCommand& command : *step.mutable_commands()) command.clear_payload();
+  for (v1::SentCall& call : *step.mutable_calls()) call.clear_payload();
+  if (step.has_resolution()) step.mutable_resolution()->clear_note();
+}
+
 }  // namespace daybook::process::internal

@@ -88,6 +88,9 @@ Reject RejectOf(const v1::Refusal& refusal);
 
 void Evolve(v1::ProcessState& process, const v1::ProcessAdvanced& event);
 
+// Removes what an erasure removes from a step: the state, the payloads and the operator's note.
+void ClearValues(v1::ProcessAdvanced& step);
+
 // Wraps a ProcessResolution or a ProcessErasure in an input without a position, because users may rely on the
 // alternatives of ProcessAggregate::Command.
 v1::ProcessInput AsSagaCommand(const google::protobuf::Message& command);

@@ -7,18 +7,25 @@
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <system_error>
+#include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"
+#include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/stream_id.h"
+#include "daybook/store/internal/data_layout.h"
+#include "daybook/store/internal/history_file.h"
 
 namespace daybook::store::internal {
 namespace {
@@ -38,6 +45,18 @@ std::optional<RegisterEntry> ParseEntry(std::string_view line) {
   const absl::StatusOr<Timestamp> time = ParseTimestamp(daybook::internal::StripBlanks(line.substr(tab + 1)));
   if (!time.ok()) return std::nullopt;
   return RegisterEntry{std::string(line.substr(0, tab)), time->micros()};
+}
+
+std::vector<std::filesystem::path> RegistersBelow(const std::filesystem::path& folder,
+                                                  absl::FunctionRef<bool(const std::filesystem::path&)> is_wanted) {
+  std::vector<std::filesystem::path> registers;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
+    const std::filesystem::path file = entry->path() / kRegisterFile;
+    if (std::error_code unreadable; std::filesystem::exists(file, unreadable) && is_wanted(entry->path()))
+      registers.push_back(file);
+  }
+  return registers;
 }
 
 }  // namespace
@@ -95,6 +114,57 @@ absl::Status AppendToRegister(const std::string& path, const std::vector<Registe
     rest.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(written, 0)));
   }
   return ::fsync(file) == 0 ? absl::OkStatus() : RegisterError(path, "sync");
+}
+
+absl::Status MergeIntoRegister(const std::string& path, std::vector<RegisterEntry> entries) {
+  DAYBOOK_RETURN_IF_ERROR(CreateRegister(path));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<RegisterEntry> present, ReadRegisters({path}));
+  std::ranges::sort(entries);
+  entries.erase(std::unique(entries.begin(), entries.end()), entries.end());
+  std::vector<RegisterEntry> missing;
+  std::ranges::set_difference(entries, present, std::back_inserter(missing));
+  return AppendToRegister(path, missing);
+}
+
+absl::Status CopyOwnRegister(const std::filesystem::path& from, const std::filesystem::path& to) {
+  absl::StatusOr<std::vector<RegisterEntry>> entries = ReadRegister(from / kRegisterFile);
+  if (absl::IsNotFound(entries.status())) return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(entries.status());
+  return MergeIntoRegister(to / kRegisterFile, *std::move(entries));
+}
+
+std::uint64_t IdentityIn(const std::filesystem::path& directory) {
+  return ReadHistoryFile(directory).value_or(HistoryFile()).identity;
+}
+
+std::vector<std::filesystem::path> RegistersOf(const std::filesystem::path& directory) {
+  std::error_code error;
+  const auto is_backup = [&](const std::filesystem::path& one) { return exists(one / kBackupList, error); };
+  if (!is_backup(directory)) {
+    if (exists(directory / kRegisterFile, error)) return {directory / kRegisterFile};
+    return {};
+  }
+  const std::uint64_t identity = IdentityIn(directory);
+  return RegistersBelow(canonical(directory, error).parent_path(), [&](const std::filesystem::path& other) {
+    return is_backup(other) && (identity == 0 || IdentityIn(other) == 0 || IdentityIn(other) == identity);
+  });
+}
+
+std::vector<std::filesystem::path> RegistersBeside(const std::filesystem::path& directory,
+                                                   const std::filesystem::path& data) {
+  const std::uint64_t identity = IdentityIn(data);
+  return RegistersBelow(directory.parent_path(), [&](const std::filesystem::path& other) {
+    return identity != 0 && IdentityIn(other) == identity;
+  });
+}
+
+absl::StatusOr<std::vector<RegisterEntry>> ReadRegisters(const std::vector<std::filesystem::path>& paths) {
+  std::set<RegisterEntry> all;
+  for (const std::filesystem::path& path : paths) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::vector<RegisterEntry> entries, ReadRegister(path));
+    all.insert(entries.begin(), entries.end());
+  }
+  return std::vector<RegisterEntry>(all.begin(), all.end());
 }
 
 }  // namespace daybook::store::internal

@@ -3,6 +3,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,9 @@
 // The erasure register: a text file with one line for each erasing event (docs/internals/formats/erasure.md).
 // Thread safety: free functions. Several processes may append to one file.
 namespace daybook::store::internal {
+
+// The register that a service with personal data keeps in its data directory, and that its backups carry.
+inline constexpr char kRegisterFile[] = "erasure-register";
 
 struct RegisterEntry {
   std::string stream;
@@ -28,6 +32,26 @@ absl::Status CreateRegister(const std::string& path);
 
 // Durably appends to an existing register. Without entries, it only checks that the file is writable.
 absl::Status AppendToRegister(const std::string& path, const std::vector<RegisterEntry>& entries);
+
+// Durably appends the entries that the register lacks, and creates it if necessary.
+absl::Status MergeIntoRegister(const std::string& path, std::vector<RegisterEntry> entries);
+
+// Gives `to` the entries of the register in the data directory `from`, if that has one.
+absl::Status CopyOwnRegister(const std::filesystem::path& from, const std::filesystem::path& to);
+
+// Returns the identity of the logs in a data directory or a backup; 0 if it is unknown, as for a cluster's replica.
+std::uint64_t IdentityIn(const std::filesystem::path& directory);
+
+// Returns the registers that apply to a data directory or a backup: its own, and for a backup those of the service's
+// other backups in its folder, which know of later erasures.
+std::vector<std::filesystem::path> RegistersOf(const std::filesystem::path& directory);
+
+// Returns the registers of the directories beside `directory` that are known to hold the same logs as `data`.
+std::vector<std::filesystem::path> RegistersBeside(const std::filesystem::path& directory,
+                                                   const std::filesystem::path& data);
+
+// Returns the entries of all these registers, in order and without duplicates. Errors as ReadRegister.
+absl::StatusOr<std::vector<RegisterEntry>> ReadRegisters(const std::vector<std::filesystem::path>& paths);
 
 }  // namespace daybook::store::internal
 

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 #include <string>
 
+#include "daybook/erasure/sweep.h"
 #include "daybook/subscriptions/tests/forgetful_tab.h"
 #include "daybook/subscriptions/tests/tabs.h"
 #include "daybook/testing/eventually.h"
@@ -52,7 +53,7 @@ TEST_F(PollTest, APageHasCloudEventsWithJsonData) {
 
 TEST_F(PollTest, OnlyAnErasingEventHasTheAttributeErases) {
   settings_.data_dir += "-forgetful";
-  Start(TabApp<pb::ForgetfulTab>());
+  Start(std::move(TabApp<pb::ForgetfulTab>().With(erasure::Sweep({}))));
   Order("a");
   Settle("a");
   for (const char* const type : {"daybook_test.v1.TabForgotten", "daybook_test.v1.TabClosed"}) {
@@ -63,7 +64,7 @@ TEST_F(PollTest, OnlyAnErasingEventHasTheAttributeErases) {
     const v1::Page page = Follower(channel_, After("")).CatchUp();
     EXPECT_FALSE(page.events(0).erases());
     EXPECT_TRUE(page.events(1).erases());
-    Start(TabApp<pb::PublicForgetfulTab>());
+    Start(std::move(TabApp<pb::PublicForgetfulTab>().With(erasure::Sweep({}))));
   }
 }
 

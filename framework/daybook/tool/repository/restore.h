@@ -15,14 +15,13 @@ namespace daybook::tool {
 
 struct RestoreOptions {
   std::optional<Timestamp> before = std::nullopt;
-  std::string erasure_register = {};   // gets the repository's entries; required if the service has a register
+  std::string erasure_register = {};   // see RestoreRegister; required if the service keeps a second copy
   std::set<std::string> skipped = {};  // objects to ignore; "erasures" accepts an incomplete register
 };
 
 struct Restored {
   FoundBackup backup;  // the base, with the positions that the logs have reached
   Timestamp until;     // every write that was acknowledged before is restored
-  bool has_register = false;
 };
 
 // Makes a data directory in `into`, which is empty or holds an unfinished restore. Until this has succeeded, no service

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <iterator>
 #include <system_error>
 #include <utility>
 
@@ -90,16 +89,6 @@ absl::Status StoredRegister::Compact(const Repository& repository) {
   DAYBOOK_RETURN_IF_ERROR(Put(repository, {entries_.begin(), entries_.end()}));
   damaged_.clear();
   return repository.Remove(replaced);
-}
-
-absl::Status StoredRegister::MergeInto(const std::string& path) const {
-  DAYBOOK_RETURN_IF_ERROR(CreateFolders(fs::absolute(path).parent_path()));
-  DAYBOOK_RETURN_IF_ERROR(store::internal::CreateRegister(path));
-  DAYBOOK_ASSIGN_OR_RETURN(Entries present, store::internal::ReadRegister(path));
-  std::ranges::sort(present);
-  Entries missing;
-  std::ranges::set_difference(entries_, present, std::back_inserter(missing));
-  return store::internal::AppendToRegister(path, missing);
 }
 
 }  // namespace daybook::tool

@@ -21,6 +21,7 @@ class StoredRegister {
   static absl::StatusOr<StoredRegister> Read(const Repository& repository, const Listing& listing);
 
   std::uint64_t size() const { return entries_.size(); }
+  std::vector<store::internal::RegisterEntry> entries() const { return {entries_.begin(), entries_.end()}; }
   // The objects whose entries are unknown, with the reason.
   const std::map<std::string, absl::Status>& damaged() const { return damaged_; }
 
@@ -28,8 +29,6 @@ class StoredRegister {
   absl::Status Add(const Repository& repository, const std::string& path);
   // Replaces many objects, or damaged ones, with a single one.
   absl::Status Compact(const Repository& repository);
-  // Appends the entries that the file lacks, and creates it if necessary.
-  absl::Status MergeInto(const std::string& path) const;
 
  private:
   using Entries = std::vector<store::internal::RegisterEntry>;

@@ -157,6 +157,7 @@ absl::Status Upload::AddRegister() {
     next_.list.erasure_register = ReplaceInvalidUtf8(path.value_or(""));
     register_path_ = path.value_or("");
   }
+  if (std::string own = OwnRegisterOf(*source_); !own.empty()) register_path_ = std::move(own);
   if (!options_.erasure_register.empty()) register_path_ = options_.erasure_register;
   if (register_path_.empty()) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(register_, StoredRegister::Read(repository_, catalog_.listing));

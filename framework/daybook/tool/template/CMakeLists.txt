@@ -9,14 +9,16 @@ if(DAYBOOK_GIT)
   include(FetchContent)
   FetchContent_Declare(Daybook GIT_REPOSITORY ${DAYBOOK_GIT} GIT_TAG ${DAYBOOK_GIT_TAG} OVERRIDE_FIND_PACKAGE)
 endif()
-find_package(Daybook 0.1 CONFIG REQUIRED COMPONENTS app auth subscriptions testing http_testing testing_store)
+find_package(Daybook 0.1 CONFIG REQUIRED COMPONENTS app auth erasure subscriptions testing http_testing testing_store)
 
-daybook_add_protos(my_service_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTOS my_service/v1/item.proto)
+daybook_add_protos(my_service_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTOS my_service/v1/item.proto
+                   DEPS daybook::proto)
 
 # Everything except main, shared by the program and the tests.
 add_library(my_service_parts STATIC item.cc items.cc service.cc)
 target_include_directories(my_service_parts PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(my_service_parts PUBLIC my_service_proto daybook::app daybook::auth daybook::subscriptions)
+target_link_libraries(my_service_parts PUBLIC my_service_proto daybook::app daybook::auth daybook::erasure
+                      daybook::subscriptions)
 # Parsing Daybook's headers is half of the compile time. Precompiled, they are not parsed again after each change.
 target_precompile_headers(my_service_parts PRIVATE <daybook/app/app.h>)
 

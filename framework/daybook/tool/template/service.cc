@@ -1,6 +1,7 @@
 #include "service.h"
 
 #include "daybook/auth/oidc.h"
+#include "daybook/erasure/sweep.h"
 #include "daybook/subscriptions/serve.h"
 #include "item.h"
 #include "items.h"
@@ -19,6 +20,7 @@ daybook::App MakeService() {
   app.View<Items, v1::ItemView>("/items/{id}");
   app.List<Items, v1::ItemView>("/items");
   app.With(daybook::subscriptions::Serve());  // other programs can follow the events
+  app.With(daybook::erasure::Sweep());        // erases personal fields, once an event has some
   app.Authenticate(daybook::auth::Oidc());    // with --oidc_issuer, callers need a bearer token
   return app;
 }

@@ -229,9 +229,10 @@ TEST_F(RepositoryTest, ARestoreHasEveryErasureWhicheverTimeItRestores) {
   service_.Run(1);
   ASSERT_EQ(store::internal::AppendToRegister(Path("register"), {{"payee/a", 1}}), absl::OkStatus());
   ASSERT_EQ(BackUp(repository_, options).status(), absl::OkStatus());
-  EXPECT_THAT(Restore({before}), HasSubstr("--erasure_register="));
   EXPECT_EQ(Restore({before, Path("merged")}), "1");
   EXPECT_EQ(ReadFile(Path("merged")), ReadFile(Path("register")));
+  ASSERT_EQ(RestoreFromRepository(repository_, {before}, Path("own")).status(), absl::OkStatus());
+  EXPECT_EQ(ReadFile(fs::path(Path("own")) / store::internal::kRegisterFile), ReadFile(Path("register")));
   fs::remove(repository_.PathOf(ObjectsIn(kRegisterObjects).at(0)));
   EXPECT_THAT(Restore({before, Path("merged")}), HasSubstr("it has 0 of 1 erasures"));
 }

@@ -27,8 +27,9 @@ std::optional<absl::Duration> LongestLifetime(bus::Admin& admin, const std::vect
 
 app::internal::DataCopy CopyInDeadLetters(bus::Admin& admin, const std::string& topic) {
   const std::string letters = bus::DeadLetterTopic(topic);
-  return CopyOnTopics(admin, "dead-letter topic " + letters, {letters},
-                      "Set --dead_letter_retention, and run the kafka-configs.sh command that the service then logs.");
+  return CopyOnTopics(
+      admin, "dead-letter topic " + letters, {letters},
+      "Give --dead_letter_retention a time, and run the kafka-configs.sh command that the service then logs.");
 }
 
 }  // namespace
@@ -53,7 +54,7 @@ void AddPublishedCopies(bus::Admin& admin, const std::vector<bus::EventRoute>& r
   for (const bus::EventRoute& route : routes) {
     copies.push_back(
         CopyOnTopics(admin, "event topic " + route.events_topic, {route.events_topic},
-                     "Set --events_retention on the command side and run the kafka-configs.sh command that "
+                     "Give --events_retention a time on the command side, and run the kafka-configs.sh command that "
                      "it then logs, or recreate the topic after the sweep."));
     copies.back().has_passed = has_passed;
     copies.push_back(CopyInDeadLetters(admin, route.events_topic));

@@ -206,6 +206,7 @@ struct Newcomers {
     const std::string key = absl::StrCat(std::string(admitted.stream.key()), "/", admitted.event.name().substr(0, 12));
     admitted.revision == Revision(1) ? out.Put(key, "1") : out.Delete(key);
   }
+  static void On(const Recorded<daybook_test::v1::Forgotten>& /*forgotten*/, ViewWriter& /*out*/) {}
   template <class Event>
   static void On(const Recorded<Event>& /*other*/, ViewWriter& /*out*/) {}
 };

@@ -351,6 +351,7 @@ struct Neighbours {
     row.set_name(std::string(recorded.stream.key()));
     for (int i = 0; i < kLetters; ++i) out.Put(absl::StrCat(i), row.SerializeAsString());
   }
+  static void On(const Recorded<pb::Forgotten>& recorded, ViewWriter& out) { On<pb::Forgotten>(recorded, out); }
 };
 
 pb::PatientRow NoticeOf(std::string_view sender, const StreamId& patient) {
@@ -497,7 +498,7 @@ TEST_F(PartialLossTest, AQueryServiceFollowsTheOtherPartitions) {
   options.events_from = internal::EventsFrom::kCommandSide;
   options.writes.address = nodes_.at(0).writes_address;
   App app = erasure::PatientApp();
-  app.With(internal::NewQueryRole(options, nullptr));
+  app.With(internal::NewQueryRole(options, nullptr)).With(erasure::Sweep({}));
   const auto query = app.Start(app::Settings::ForTests(directory_.path() + "/query")).value();
   const auto passes = [](std::uint16_t port, const std::string& target) {
     return http::testing::Client(port, absl::Minutes(1)).Get(target).value().status == 200;

@@ -137,11 +137,11 @@ class RecoveryTest(ApplyCase):
             self.check("TABLE account ORDER BY 1", rows)
 
     def test_a_restored_destination_catches_up_across_erased_events(self):
+        self.service.settings["erasure_sweep"] = "1s"
         self.apply(add("a"))
         self.service.stop()
         self.postgres.sql("CREATE DATABASE backup TEMPLATE merged")
         self.apply(f"{add('b')}; {add('c')}; UPDATE client SET name = 'private' WHERE ref < 'c'")
-        self.service.settings["erasure_sweep"] = "1s"
         self.apply("DELETE FROM client WHERE ref < 'c'")
         self.until(lambda: "private" not in str(list(self.service.events())))
         self.postgres.sql("DROP DATABASE merged WITH (FORCE)")

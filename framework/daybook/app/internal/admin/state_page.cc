@@ -7,21 +7,24 @@
 #include <optional>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/internal/admin/console_routes.h"
+#include "daybook/app/internal/startup/erasure_rule.h"
 #include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/app/json_text.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/message_json.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/internal/personal_data.h"
+#include "daybook/codec/message_codec.h"
+#include "daybook/console/internal/erased_in_files.h"
 #include "daybook/console/internal/source.h"
 #include "daybook/http/query.h"
 #include "daybook/process/internal/pending_work.h"
@@ -79,9 +82,11 @@ void AppendState(const internal::StateFold& fold, const internal::Message& state
       "}");
 }
 
+using AddEvent = absl::FunctionRef<absl::Status(const store::EventView&, internal::Message& state)>;
+
 // `events` are those of the stream, from the first one on.
-absl::StatusOr<std::string> StateJson(const Wanted& wanted, const internal::StateFold& fold,
-                                      store::EventCursor& events) {
+absl::StatusOr<std::string> StateJson(const Wanted& wanted, const internal::StateFold& fold, store::EventCursor& events,
+                                      AddEvent add) {
   const std::string& stream = wanted.stream.text();
   const std::unique_ptr<internal::Message> state(fold.empty->New());
   EventMetadata last;
@@ -93,8 +98,7 @@ absl::StatusOr<std::string> StateJson(const Wanted& wanted, const internal::Stat
     const store::EventView& event = events.event();
     DAYBOOK_ASSIGN_OR_RETURN(EventMetadata metadata, codec::DecodeEnvelope(event.envelope));
     if (wanted.time && metadata.recorded_at > *wanted.time) break;
-    DAYBOOK_RETURN_IF_ERROR(
-        Annotate(fold.add(event.type, event.data, *state), absl::StrCat(stream, " revision ", event.revision.value())));
+    DAYBOOK_RETURN_IF_ERROR(Annotate(add(event, *state), absl::StrCat(stream, " revision ", event.revision.value())));
     last = std::move(metadata);
     revision = event.revision;
     position = event.position;
@@ -125,22 +129,30 @@ absl::StatusOr<http::Response> Show(const std::vector<Folder>& folds, store::Eve
                            WantedBy(query.Last("stream").value_or(""), query.Last("at").value_or("")));
   DAYBOOK_ASSIGN_OR_RETURN(const internal::StateFold* const fold, FoldFor(wanted, folds));
   const auto events = log.ReadStream(wanted.stream, Revision(1), store::Direction::kForwards);
-  absl::StatusOr<std::string> body = StateJson(wanted, *fold, *events);
+  const auto add = [fold](const store::EventView& event, internal::Message& state) {
+    return fold->add(event.type, event.data, state);
+  };
+  absl::StatusOr<std::string> body = StateJson(wanted, *fold, *events, add);
   if (!body.ok()) return ForOperators(body.status());
   return http::Response(http::StatusCode::kOk, http::kJson, *std::move(body));
 }
 
-// Unlike a running service, the files do not hide erased values. An aggregate's current state has none.
-void WarnOfErasedValues(const Wanted& wanted, const internal::StateFold& fold,
-                        const std::vector<internal::AggregatePart>& aggregates) {
-  const bool is_process = fold.instance_state != nullptr;
-  if (!is_process && !wanted.revision && !wanted.time) return;
-  const auto erases = [](const auto& event) { return codec::internal::IsErasing(*event.type->GetDescriptor()); };
-  const auto may_be_erased = [&](const internal::AggregatePart& one) {
-    return (is_process || one.category == wanted.stream.category()) && std::ranges::any_of(one.events, erases);
-  };
-  if (std::ranges::none_of(aggregates, may_be_erased)) return;
-  Log(LogLevel::kWarning, "this state can have erased personal values, unless a sweep has removed them");
+// Adds an event to a state as if a sweep had rewritten it.
+absl::Status AddWithoutPersonalValues(const internal::AggregatePart& aggregate, const store::EventView& event,
+                                      internal::Message& state) {
+  if (event.type == codec::TypeName<v1::ProcessAdvanced>())
+    return aggregate.fold.add(event.type, console::internal::WithoutErasedValues(event.type, event.data, {}), state);
+  DAYBOOK_ASSIGN_OR_RETURN(const auto parts, aggregate.upcasters.Apply(event.type, event.data));
+  for (const codec::Upcasters::Part& part : parts) {
+    const auto known = std::ranges::find_if(
+        aggregate.events, [&](const internal::EventPart& one) { return one.type->GetTypeName() == part.type; });
+    if (known == aggregate.events.end()) return absl::DataLossError("this release does not know " + part.type);
+    const std::unique_ptr<internal::Message> message(known->type->New());
+    DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(part.data, *message));
+    codec::internal::ErasePersonalFields(*message);
+    DAYBOOK_RETURN_IF_ERROR(aggregate.fold.add(part.type, message->SerializeAsString(), state));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -162,18 +174,28 @@ absl::Status PrintState(const std::vector<internal::AggregatePart>& aggregates, 
   if (partitions == 0) return absl::NotFoundError(absl::StrCat(data_dir, " holds no events"));
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> logs, EventLogsIn(data_dir, partitions));
   internal::SchemaCheck schemas = {data_dir};
+  std::vector<std::unique_ptr<store::RocksEventReader>> readers;
+  console::internal::ErasedInFiles::Logs stored;
+  for (const std::string& log : logs) {
+    DAYBOOK_ASSIGN_OR_RETURN(readers.emplace_back(), store::RocksEventReader::Open(absl::StrCat(data_dir, "/", log)));
+    store::RocksEventReader& reader = *readers.back();
+    schemas.AddLog(reader, reader.end());
+    stored[reader.partition()] = console::internal::PartitionLog::Of(reader, &store::RocksEventReader::end);
+  }
+  DAYBOOK_RETURN_IF_ERROR(internal::CheckSchemas(aggregates, schemas));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto erased, console::internal::ErasedInFiles::Open(
+                                                  data_dir, std::move(stored), internal::ErasingTypesOf(aggregates)));
+  const auto aggregate = std::ranges::find(aggregates, wanted.stream.category(), &internal::AggregatePart::category);
   absl::StatusOr<std::string> shown;
-  for (const std::string& log : logs) {  // the stream is in one of them
-    DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::RocksEventReader> reader,
-                             store::RocksEventReader::Open(absl::StrCat(data_dir, "/", log)));
-    schemas.AddLog(*reader, reader->end());
-    DAYBOOK_RETURN_IF_ERROR(internal::CheckSchemas(aggregates, schemas));
-    schemas.logs.back() = {};  // the reader closes, and the next log keeps its partition's index
-    shown = StateJson(wanted, *fold, *reader->ReadStream(wanted.stream, Revision(1), store::Direction::kForwards));
+  for (const auto& reader : readers) {  // the stream is in one of them
+    const auto add = [&](const store::EventView& event, internal::Message& state) {
+      return erased->Has(reader->partition(), event) ? AddWithoutPersonalValues(*aggregate, event, state)
+                                                     : fold->add(event.type, event.data, state);
+    };
+    shown = StateJson(wanted, *fold, *reader->ReadStream(wanted.stream, Revision(1), store::Direction::kForwards), add);
     if (!absl::IsNotFound(shown.status())) break;
   }
   if (!shown.ok()) return shown.status();
-  WarnOfErasedValues(wanted, *fold, aggregates);
   out << *shown;
   return absl::OkStatus();
 }

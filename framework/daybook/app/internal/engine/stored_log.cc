@@ -17,7 +17,6 @@
 #include "daybook/base/log.h"
 #include "daybook/base/rising_clock.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/internal/personal_data.h"
 #include "daybook/runtime/last_recorded_at.h"
 #include "daybook/runtime/partition_set.h"
 #include "daybook/store/internal/history.h"
@@ -65,18 +64,6 @@ void AwaitOwnReplicas(const std::vector<store::EventStore*>& logs) {
   const absl::Duration deadline = MonotonicNow() + kPeersWait;
   while (std::ranges::any_of(logs, is_opening) && MonotonicNow() < deadline)
     daybook::internal::Sleep(absl::Milliseconds(20));
-}
-
-void WarnOfUnenforcedErasures(const std::vector<AggregatePart>& aggregates) {
-  for (const AggregatePart& aggregate : aggregates) {
-    for (const EventPart& event : aggregate.events) {
-      if (!codec::internal::IsErasing(*event.type->GetDescriptor())) continue;
-      Log(LogLevel::kWarning,
-          "an event type erases personal data, but histories, subscriptions and sagas will keep it: add "
-          "app.With(daybook::erasure::Sweep())",
-          {{"type", std::string(event.type->GetTypeName())}});
-    }
-  }
 }
 
 }  // namespace
@@ -186,8 +173,7 @@ std::unique_ptr<projection::ProjectionRunner> StoredLog::NewRunner(projection::P
   return std::make_unique<projection::ProjectionRunner>(logs(), *opened_.read_models, std::move(options));
 }
 
-absl::Status StoredLog::Prepare(const ServiceParts& parts, const EngineOptions& options) {
-  if (options.parts != nullptr && !options.prepare_erasure) WarnOfUnenforcedErasures(parts.aggregates);
+absl::Status StoredLog::Prepare(const ServiceParts& parts, const EngineOptions& /*options*/) {
   if (opened_.placement != nullptr) {
     DAYBOOK_RETURN_IF_ERROR(
         opened_.partition->AtEachTerm(std::bind_front(&PlacementGuard::BeginTerm, opened_.placement)));

@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/startup/erasure_rule.h"
 #include "daybook/app/internal/startup/model_rebuilds.h"
 #include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/app/internal/startup/scratch_copy.h"
@@ -156,6 +157,7 @@ absl::Status PrintUpgradePlan(const ServiceParts& parts, const std::vector<std::
       AddFindings(PlanHandlers(parts, extensions, data.logs, *data.read_models, check.accepted), findings));
   DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanModels(parts, *data.read_models), findings));
   DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanFolds(parts, data, placement), findings));
+  DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanErasure(parts, extensions, data.logs), findings));
   for (const auto& extension : extensions) {
     if (auto* const planner = dynamic_cast<UpgradePlanner*>(extension.get()))
       DAYBOOK_RETURN_IF_ERROR(AddFindings(planner->PlanUpgrade(parts), findings));
@@ -187,6 +189,8 @@ absl::StatusOr<std::string> CheckBeforeImport(const ServiceParts& parts, const s
     return false;
   });
   DAYBOOK_RETURN_IF_ERROR(read);
+  // The copy requires a register outside the data directory too, which then withholds the data.
+  if (path.empty()) DAYBOOK_RETURN_IF_ERROR(CheckHasAllErasures(parts.aggregates, directory, data.logs));
   return path;
 }
 

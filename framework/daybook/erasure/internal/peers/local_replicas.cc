@@ -14,8 +14,6 @@
 namespace daybook::erasure::internal {
 namespace {
 
-constexpr const char* kCleanPrefix = "erasure/clean/";
-
 std::string CleanNote(const ErasureNote& erasure, std::uint64_t rules) {
   return absl::StrCat(Pack(PlaceOf(erasure)), " ", rules);
 }

@@ -17,6 +17,8 @@
 namespace daybook::erasure::internal {
 
 inline constexpr const char* kScanKey = "erasure/scan";
+inline constexpr const char* kSweptPrefix = "erasure/swept/";
+inline constexpr const char* kCleanPrefix = "erasure/clean/";  // in a replica that was swept with --copies
 
 // Holds an instance's notes on the erasures of each partition. Thread safety: any thread.
 class NoteStore {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
-#include <limits>
 #include <memory>
 #include <string_view>
 #include <system_error>
@@ -37,7 +36,7 @@ absl::StatusOr<std::string> RegisterIn(const NoteStore& notes) {
 absl::Status RegisterIsRequired(const std::string& last) {
   return absl::FailedPreconditionError(absl::StrCat(
       "the data has an erasure register, last at ", last, ". Without it, data that a restore has brought back ",
-      "would be served. Set --erasure_register. To give the register up, start once with --drop_erasure_register"));
+      "could be served. Set --erasure_register. To give that copy up, start once with --drop_erasure_register"));
 }
 
 RegisterEntry EntryOf(const ErasureNote& note) { return {note.stream(), note.recorded_at_us()}; }
@@ -144,43 +143,54 @@ absl::Status RestoreGuard::DropRequirement() {
   drops_requirement_ = true;
   DAYBOOK_ASSIGN_OR_RETURN(const std::string required, RequiredRegister());
   if (required.empty()) return absl::OkStatus();
-  Log(LogLevel::kWarning, "the data no longer requires an erasure register, so a restore can undo erasures unnoticed",
+  Log(LogLevel::kWarning, "the data no longer requires a second copy of its erasure register",
       {{"register", required}});
   return Require(std::nullopt);
 }
 
+absl::Status RestoreGuard::OpenSecondCopy(const std::string& required, const std::vector<RegisterEntry>& lines) const {
+  std::error_code ignored;
+  const std::string absolute = std::filesystem::absolute(path_, ignored);
+  DAYBOOK_RETURN_IF_ERROR(CheckMovedRegister(required, absolute, lines, rules_));
+  DAYBOOK_RETURN_IF_ERROR(AppendToRegister(path_, {}));
+  return required == absolute ? absl::OkStatus() : Require(absolute);
+}
+
 absl::Status RestoreGuard::Open(const ErasureList& list) {
+  if (engine_.stores().empty()) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const std::string required, RequiredRegister());
-  if (path_.empty() && required.empty()) return absl::OkStatus();
-  if (path_.empty()) return RegisterIsRequired(required);
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<RegisterEntry> lines, ReadOrCreate(!required.empty()));
+  if (path_.empty() && !required.empty()) return RegisterIsRequired(required);
+  std::vector<RegisterEntry> second;
+  if (!path_.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(second, ReadOrCreate(!required.empty()));
+  }
+  const std::filesystem::path directory = engine_.directory().path;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto own, store::internal::ReadRegisters(store::internal::RegistersOf(directory)));
   DAYBOOK_ASSIGN_OR_RETURN(const std::set<RegisterEntry> noted, NotedEntries(list));
   const absl::MutexLock lock(&update_mu_);
-  entries_.insert(lines.begin(), lines.end());
+  entries_.insert(own.begin(), own.end());
+  entries_.insert(second.begin(), second.end());
   for (const RegisterEntry& entry : entries_) {  // in order, so that a stream's last erasure counts
     if (!noted.contains(entry) || watched_.contains(entry.stream)) DAYBOOK_RETURN_IF_ERROR(Watch(entry));
   }
   if (!engine_.conflict().ok()) return absl::OkStatus();  // this may be the wrong log
-  std::error_code ignored;
-  const std::string absolute = std::filesystem::absolute(path_, ignored);
-  DAYBOOK_RETURN_IF_ERROR(CheckMovedRegister(required, absolute, lines, rules_));
-  std::ranges::set_difference(noted, entries_, std::back_inserter(unwritten_));
+  if (!path_.empty()) DAYBOOK_RETURN_IF_ERROR(OpenSecondCopy(required, second));
   entries_.insert(noted.begin(), noted.end());
-  DAYBOOK_RETURN_IF_ERROR(AppendToRegister(path_, {}));
-  if (required != absolute) DAYBOOK_RETURN_IF_ERROR(Require(absolute));
+  files_ = {KeptRegister(directory / store::internal::kRegisterFile, KeptRegister::IfMissing::kCreate)};
+  if (!path_.empty()) files_.emplace_back(path_, KeptRegister::IfMissing::kFail);
   return WriteRegister();
 }
 
 void RestoreGuard::Add(const std::vector<ErasureNote>& notes) {
-  if (path_.empty()) return;
+  if (engine_.stores().empty()) return;
   const absl::MutexLock lock(&update_mu_);
   for (const ErasureNote& note : notes) {
-    if (entries_.insert(EntryOf(note)).second) unwritten_.push_back(EntryOf(note));
+    if (!entries_.insert(EntryOf(note)).second) continue;
+    for (KeptRegister& file : files_) file.Add(EntryOf(note));
   }
 }
 
 absl::Status RestoreGuard::Update() {
-  if (path_.empty()) return absl::OkStatus();
   const absl::MutexLock lock(&update_mu_);
   absl::Status watched;  // a stream that cannot be read does not keep new erasures from the register
   for (std::size_t left = std::min(watched_.size(), kWatchedPerUpdate); left > 0 && watched.ok(); --left) {
@@ -194,20 +204,9 @@ absl::Status RestoreGuard::Update() {
 }
 
 absl::Status RestoreGuard::WriteRegister() {
-  std::error_code error;
-  const std::uintmax_t bytes = std::filesystem::file_size(path_, error);
-  if (error || bytes < register_bytes_) {
-    register_bytes_ = std::numeric_limits<std::uintmax_t>::max();  // so that it is compared until it is complete
-    DAYBOOK_RETURN_IF_ERROR(AppendToRegister(path_, {}));
-    DAYBOOK_ASSIGN_OR_RETURN(std::vector<RegisterEntry> lines, ReadRegister(path_));
-    std::ranges::sort(lines);
-    unwritten_.clear();
-    std::ranges::set_difference(entries_, lines, std::back_inserter(unwritten_));
-  }
-  if (!unwritten_.empty()) DAYBOOK_RETURN_IF_ERROR(AppendToRegister(path_, unwritten_));
-  register_bytes_ = unwritten_.empty() ? bytes : std::filesystem::file_size(path_, error);
-  unwritten_ = {};
-  return absl::OkStatus();
+  absl::Status written;
+  for (KeptRegister& file : files_) written.Update(file.Write(entries_));
+  return written;
 }
 
 std::map<std::string, std::int64_t> RestoreGuard::Lost() {

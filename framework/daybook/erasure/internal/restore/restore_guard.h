@@ -16,12 +16,10 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/engine.h"
 #include "daybook/erasure/internal/erasure_list.h"
+#include "daybook/erasure/internal/restore/kept_register.h"
 #include "daybook/erasure/internal/rules.h"
-#include "daybook/store/internal/register_file.h"
 
 namespace daybook::erasure::internal {
-
-using RegisterEntry = store::internal::RegisterEntry;
 
 // What the log has of a registered erasure.
 enum class Presence {
@@ -31,16 +29,17 @@ enum class Presence {
   kRecreated,  // only data from after the erasure, which may be a resent write or another person
 };
 
-// Keeps the erasure register complete, and watches the registered erasures that the log lacks.
+// Keeps the erasure register complete, and watches the registered erasures that the log lacks. The register is a file
+// in the data directory, and may have a second copy outside it.
 // Thread safety: Open first; everything else from any thread.
 class RestoreGuard {
  public:
-  // With an empty path, it only checks that none is required. `notes` is null in memory. The arguments outlive it.
+  // `path` names the second copy, or is "". `notes` is null in memory. The arguments outlive it.
   RestoreGuard(std::string path, app::Engine& engine, const Rules& rules, NoteStore* notes)
       : path_(std::move(path)), engine_(engine), rules_(rules), notes_(notes) {}
 
-  // Compares the register with the log, and adds the erasures that only the log has. From then on, the log requires a
-  // register: without one, this fails until DropRequirement is called. It writes nothing during a history conflict.
+  // Compares the register with the log, and adds the erasures that only the log has. A log that has had a second copy
+  // requires one: without it, this fails until DropRequirement is called. It writes nothing during a history conflict.
   // After kUnavailable, it can be called again.
   absl::Status Open(const ErasureList& list) ABSL_LOCKS_EXCLUDED(update_mu_, mu_);
   // Call it before Open.
@@ -66,6 +65,7 @@ class RestoreGuard {
   absl::Status Require(std::optional<std::string> path) const;
   absl::StatusOr<Presence> PresenceOf(const RegisterEntry& entry) const;
   absl::Status Watch(const RegisterEntry& entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(update_mu_) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status OpenSecondCopy(const std::string& required, const std::vector<RegisterEntry>& lines) const;
   absl::Status WriteRegister() ABSL_EXCLUSIVE_LOCKS_REQUIRED(update_mu_);
 
   const std::string path_;
@@ -75,9 +75,8 @@ class RestoreGuard {
   bool drops_requirement_ = false;  // constant after Open
 
   absl::Mutex update_mu_;
-  std::set<RegisterEntry> entries_ ABSL_GUARDED_BY(update_mu_);  // all that the register must have
-  std::vector<RegisterEntry> unwritten_ ABSL_GUARDED_BY(update_mu_);
-  std::uintmax_t register_bytes_ ABSL_GUARDED_BY(update_mu_) = 0;
+  std::set<RegisterEntry> entries_ ABSL_GUARDED_BY(update_mu_);              // all that the register must have
+  std::vector<KeptRegister> files_ ABSL_GUARDED_BY(update_mu_);              // none until Open has succeeded
   std::map<std::string, std::int64_t> watched_ ABSL_GUARDED_BY(update_mu_);  // the time of each stream's last erasure
   std::string last_watched_ ABSL_GUARDED_BY(update_mu_);
 

@@ -7,6 +7,7 @@
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/erasure/internal/sweep/rewrite.h"
+#include "daybook/process/internal/advance.h"
 
 namespace daybook::erasure::internal {
 namespace {
@@ -22,13 +23,6 @@ absl::Status CheckAnswered(const Requests& requests, const std::set<std::string>
 
 }  // namespace
 
-void ClearValues(v1::ProcessAdvanced& step) {
-  step.clear_state();
-  for (v1::SentCommand& command : *step.mutable_commands()) command.clear_payload();
-  for (v1::SentCall& call : *step.mutable_calls()) call.clear_payload();
-  if (step.has_resolution()) step.mutable_resolution()->clear_note();
-}
-
 absl::StatusOr<Rewrite> PlanProcess(store::EventStore& log, const StreamId& instance, const ErasedInstance& erased,
                                     const Rewrite& planned) {
   Rewrite rewrite;
@@ -43,7 +37,7 @@ absl::StatusOr<Rewrite> PlanProcess(store::EventStore& log, const StreamId& inst
     DAYBOOK_RETURN_IF_ERROR(CheckAnswered(step.commands(), erased.unanswered));
     DAYBOOK_RETURN_IF_ERROR(CheckAnswered(step.calls(), erased.unanswered));
     std::string state = std::move(*step.mutable_state());
-    ClearValues(step);
+    process::internal::ClearValues(step);
     if (event.revision == erased.current) step.set_state(std::move(state));
     if (step.ByteSizeLong() == event.data.size()) return absl::OkStatus();
     rewrite.events[event.position] = {std::string(event.type), codec::SerializeDeterministically(step)};

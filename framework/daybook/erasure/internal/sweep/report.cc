@@ -108,13 +108,18 @@ absl::Status VisitUnfinished(const ErasureList& list, const ClusterProgress& clu
 
 }  // namespace
 
+DataCopy CopyInBackups(std::function<void()> update_register) {
+  DataCopy copy = FixedCopy("backups", std::nullopt,
+                            "Delete the backups that were taken before the sweep. A repository's segments also hold "
+                            "erased values, until --keep_for removes them.");
+  copy.update_register = std::move(update_register);
+  return copy;
+}
+
 absl::StatusOr<std::vector<DataCopy>> CopiesOfEngine(app::Engine& engine, absl::Duration outcome_retention) {
   std::vector<DataCopy> copies = {
       FixedCopy("rejections in stored outcomes", outcome_retention * kOutcomeLifetimeFactor),
       FixedCopy("spill file of the state cache", kSpillLifetime),
-      FixedCopy("backups", std::nullopt,
-                "Delete the backups that were taken before the sweep. A repository's segments also hold erased values, "
-                "until --keep_for removes them."),
       FixedCopy(engine.has_whole_log() ? "other instances, gateways and query services" : "gateways and query services",
                 std::nullopt, "Each sweeps its own data directory. Run `daybook erasures` on each."),
       FixedCopy("subscribers, partners and source databases", std::nullopt,

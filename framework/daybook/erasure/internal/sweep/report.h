@@ -2,6 +2,7 @@
 #define DAYBOOK_ERASURE_INTERNAL_SWEEP_REPORT_H_
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,7 @@ struct ReportFilter {
 
 class ClusterProgress;
 
+app::internal::DataCopy CopyInBackups(std::function<void()> update_register);
 // Returns the places that the sweep does not reach, and that other parts have not added to the host.
 absl::StatusOr<std::vector<app::internal::DataCopy>> CopiesOfEngine(app::Engine& engine,
                                                                     absl::Duration outcome_retention);

@@ -29,9 +29,6 @@ absl::StatusOr<Rewrite> PlanStream(store::EventStore& log, const AggregatePart& 
 absl::StatusOr<Rewrite> PlanProcess(store::EventStore& log, const StreamId& instance, const ErasedInstance& erased,
                                     const Rewrite& planned);
 
-// Removes the state, the payloads and the operator's note.
-void ClearValues(v1::ProcessAdvanced& step);
-
 // Calls `visit` with each event of a stream, up to the revision `last`.
 absl::Status VisitStream(store::EventStore& log, const StreamId& stream, Revision last,
                          absl::FunctionRef<absl::Status(const store::EventView&)> visit);

@@ -15,23 +15,32 @@ constexpr absl::Duration kDuePoll = absl::Milliseconds(100);
 
 }  // namespace
 
-Sweeper::Sweeper(absl::Duration interval, Sweep sweep, app::Host& host)
-    : interval_(interval),
+Sweeper::Sweeper(Schedule schedule, Sweep sweep, app::Host& host)
+    : interval_(schedule.interval),
       sweep_(std::move(sweep)),
       host_(host),
-      backoff_(kFirstRetryAfter, interval),
-      due_(MonotonicNow() + std::min(interval, kFirstSweepAfter)) {
-  if (interval != absl::InfiniteDuration()) task_.emplace(kDuePoll, [this] { SweepIfDue(); });
+      backoff_(kFirstRetryAfter, interval_),
+      wait_ends_(MonotonicNow() + schedule.first_wait),
+      due_(std::max(wait_ends_, MonotonicNow() + std::min(interval_, kFirstSweepAfter))) {
+  if (interval_ != absl::InfiniteDuration()) task_.emplace(kDuePoll, [this] { SweepIfDue(); });
 }
 
 absl::StatusOr<std::uint64_t> Sweeper::Request() {
   if (interval_ == absl::InfiniteDuration()) {
     return absl::FailedPreconditionError(
-        "The sweep is off. Restart the service with --erasure_sweep=24h. Rewriting stored data cannot be undone.");
+        "The sweep is off. Restart the service without --erasure_sweep=never. Rewriting stored data cannot be undone.");
   }
   const absl::MutexLock lock(&mu_);
   is_requested_ = true;
+  wait_ends_ = MonotonicNow();
   return ended_ + (activity_.empty() ? 1 : 2);  // a running sweep may have missed the latest erasures
+}
+
+bool Sweeper::Hasten() {
+  const absl::MutexLock lock(&mu_);
+  if (interval_ == absl::InfiniteDuration() || MonotonicNow() < wait_ends_) return false;
+  is_requested_ = true;
+  return true;
 }
 
 void Sweeper::Stop() {

@@ -22,19 +22,25 @@ namespace daybook::erasure::internal {
 
 inline constexpr const char* kAwaitingPeers = "waiting for the sweeps of the other instances";
 
-// Runs sweeps on its own thread: soon after the start, so that frequent restarts cannot postpone them, then at the
-// interval, and on request. After an error, or while erasures are waiting, it retries with a backoff.
+// Runs sweeps on its own thread: soon after the start or the first wait, so that frequent restarts cannot postpone
+// them, then at the interval, and on request. After an error, or while erasures are waiting, it retries with a backoff.
 // Thread safety: Stop from one thread; everything else from any thread.
 class Sweeper {
  public:
   using Sweep = std::function<absl::StatusOr<SweepEnd>(const SweepContext&)>;
 
-  // With an infinite interval, it never sweeps.
-  Sweeper(absl::Duration interval, Sweep sweep, app::Host& host);
+  struct Schedule {
+    absl::Duration interval;    // if it is infinite, nothing is ever swept
+    absl::Duration first_wait;  // for this long, only Request starts a sweep
+  };
+
+  Sweeper(Schedule schedule, Sweep sweep, app::Host& host);
 
   // Returns the value that ended() has when the requested sweep has ended. kFailedPrecondition: the sweep
   // is off.
   absl::StatusOr<std::uint64_t> Request() ABSL_LOCKS_EXCLUDED(mu_);
+  // For a sweep that no operator has asked for. Returns whether it will start, which it does not during the first wait.
+  bool Hasten() ABSL_LOCKS_EXCLUDED(mu_);
   // Cancels a running sweep, and waits for it.
   void Stop();
 
@@ -57,7 +63,8 @@ class Sweeper {
 
   mutable absl::Mutex mu_;
   daybook::internal::Backoff backoff_ ABSL_GUARDED_BY(mu_);
-  absl::Duration due_ ABSL_GUARDED_BY(mu_);  // monotonic
+  absl::Duration wait_ends_ ABSL_GUARDED_BY(mu_);  // monotonic
+  absl::Duration due_ ABSL_GUARDED_BY(mu_);        // monotonic
   bool is_requested_ ABSL_GUARDED_BY(mu_) = false;
   std::uint64_t ended_ ABSL_GUARDED_BY(mu_) = 0;
   std::string activity_ ABSL_GUARDED_BY(mu_);  // "" between sweeps

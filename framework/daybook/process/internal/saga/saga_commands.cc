@@ -90,6 +90,7 @@ ProcessDecision DecideVerdict(const std::optional<SagaDefinition>& saga, const v
   stored = resolution;
   stored.clear_response();
   stored.clear_wall_us();
+  if (process.erasures_size() > 0) stored.clear_note();  // it may name the person, and no later sweep would remove it
   return Emit(std::move(advanced));
 }
 

@@ -20,11 +20,14 @@ DAYBOOK_FLAG(bool, create_topics, "Topics", true, "create the topics that do not
 DAYBOOK_FLAG(
     int, replication, "Topics", 0,
     "replication factor of the topics that it creates; 0 = three, or the number of brokers if there are fewer");
-DAYBOOK_FLAG(std::string, events_retention, "Topics", "",
-             "how long the event topics keep their records, such as 21d, and the state topics their replaced states; "
-             "query services then need writes_address; empty = for ever");
+DAYBOOK_FLAG(
+    std::string, events_retention, "Topics", "",
+    "how long the event topics keep their records, and the state topics their replaced states: forever, or a time "
+    "such as 21d, with which query services need writes_address; empty = forever, but a service with personal "
+    "data must choose");
 DAYBOOK_FLAG(std::string, dead_letter_retention, "Topics", "",
-             "how long the dead-letter topics keep their records, handled or not, such as 21d; empty = for ever");
+             "how long the dead-letter topics keep their records, handled or not, such as 21d, or forever; empty = "
+             "forever, but a service with personal data must choose");
 
 DAYBOOK_FLAG(
     std::string, replay_dead_letters, "Instead of serving", "",
@@ -89,6 +92,14 @@ absl::StatusOr<TopicSettings> ReadTopicSettings(ServiceTopics service) {
   }
   stages.in_flight_max = static_cast<std::size_t>(in_flight_max);
   return settings;
+}
+
+std::vector<app::internal::TopicWriter::Retention> UnchosenRetentions(const TopicStagesOptions& stages) {
+  std::vector<app::internal::TopicWriter::Retention> unchosen;
+  if (stages.publishes && FlagValue(FLAGS_events_retention).empty()) unchosen.push_back({"events_retention"});
+  if ((stages.publishes || stages.consumes) && FlagValue(FLAGS_dead_letter_retention).empty())
+    unchosen.push_back({"dead_letter_retention"});
+  return unchosen;
 }
 
 std::optional<absl::Status> RunTopicTask(const TopicSettings& settings, const App& app, const app::Settings& service,

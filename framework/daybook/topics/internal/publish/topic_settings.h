@@ -4,9 +4,11 @@
 #include <optional>
 #include <ostream>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "daybook/app/internal/startup/erasure_rule.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/topics/internal/publish/command_role.h"
 
@@ -22,6 +24,9 @@ struct TopicSettings {
 
 // The caller enables the stages, and sets the timeouts. kInvalidArgument names the setting.
 absl::StatusOr<TopicSettings> ReadTopicSettings(ServiceTopics service);
+
+// Returns the retentions of the enabled stages that no setting gives.
+std::vector<app::internal::TopicWriter::Retention> UnchosenRetentions(const TopicStagesOptions& stages);
 
 // Runs --replay_dead_letters or --recover_from_topics, and prints the result. Returns nullopt if neither is set.
 std::optional<absl::Status> RunTopicTask(const TopicSettings& settings, const App& app, const app::Settings& service,

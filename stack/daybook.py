@@ -1,7 +1,10 @@
 """Daybook's own processes as components: a binary, its flags, ready when its admin address says so."""
 
+import functools
 import json
 import pathlib
+import subprocess
+from collections.abc import Sequence
 
 from stack import trace_tree, web
 from stack.base import HOST, Problem, free_ports, replace_text
@@ -17,6 +20,49 @@ ROLES = {
 
 def role_flags(role: str) -> list[str]:
     return [f"--{name}={value}" for name, value in ROLES[role].items()]
+
+
+# The retentions that a service with personal data must be given, each with the settings that call for it.
+RETENTIONS = {"--events_retention": ("--publish_events",), "--cluster_retention": ("--cluster",),
+              "--dead_letter_retention": ("--publish_events", "--consume_commands")}
+
+
+@functools.cache
+def _accepts_forever(program: str) -> bool:
+    """Release 0.5.0 does not, and neither does a program without Kafka."""
+    shown = subprocess.run([program, "--help"], capture_output=True, text=True, timeout=120, check=False)
+    return "forever" in shown.stdout
+
+
+def with_retentions(argv: Sequence[object]) -> list[str]:
+    """Completes a service's command line, so that its topics never expire unless it names a retention.
+
+    Only for made-up data: in production, Kafka would keep erased values.
+    """
+    words = list(map(str, argv))
+    flags = {name: value if sign else "true" for name, sign, value in (word.partition("=") for word in words)}
+    missing = [f"{retention}=forever" for retention, users in RETENTIONS.items()
+               if retention not in flags and any(flags.get(user, "") not in ("", "false") for user in users)]
+    program = next((word for word, following in zip(words, words[1:], strict=False) if following.startswith("--")), "")
+    return words + missing if missing and _accepts_forever(program) else words
+
+
+def init_if_new(argv: Sequence[object]) -> None:
+    """Runs a service's command line with --init, if its data directory has no store and would not get one unasked.
+
+    Only for disposable data: in production, this would hide a lost volume. If --init fails, as it does for a new
+    replica of a journal, the start that follows either works or gives the reason.
+    """
+    words = list(map(str, argv))
+    flags = {name: value if sign else "true" for name, sign, value in (word.partition("=") for word in words)}
+    if "true" in (flags.get("--queries_only"), flags.get("--gateway_only")):
+        return
+    data_dir = pathlib.Path(flags["--data_dir"])
+    addresses = [flags.get(f"--{edge}_address") for edge in ("http", "grpc", "admin", "cluster", "writes")]
+    is_local = all(address.startswith(HOST + ":") for address in addresses if address)
+    if (data_dir / "events").exists() or (is_local and not data_dir.exists()):
+        return
+    subprocess.run([*words, "--init"], capture_output=True, timeout=120, check=False)
 
 
 class Service(Component):
@@ -48,7 +94,7 @@ class Service(Component):
         given = {"data_dir": self.directory / "data"}
         given |= {f"{edge}_address": self.address(edge) for edge in self.edges} | self.flags()
         given |= trace_tree.flags(self.directory.parent)
-        return [self.binary, *(f"--{name}={value}" for name, value in given.items())]
+        return with_retentions([self.binary, *(f"--{name}={value}" for name, value in given.items())])
 
     def is_ready(self):
         return self.admin("/readyz")[0] == 200

@@ -9,6 +9,7 @@ import threading
 
 from stack import web
 from stack.base import wait_until
+from stack.daybook import init_if_new, with_retentions
 from stack.process import memory_bytes
 from tests.data_fault import print_crash
 
@@ -37,7 +38,8 @@ class Program:
     lines_max = 2000
 
     def __init__(self, *argv):
-        self.process = subprocess.Popen(list(argv), stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True)
+        self.process = subprocess.Popen(with_retentions(argv), stderr=subprocess.PIPE, stdout=subprocess.DEVNULL,
+                                        text=True)
         self.lines = []
         self.reader = threading.Thread(target=self._read, daemon=True)
         self.reader.start()
@@ -99,7 +101,9 @@ class Service(Program):
         addresses = [f"--{edge.replace('rest', 'http')}_address=127.0.0.1:0" for edge in edges]
         self.ports = {}
         self.serving = threading.Event()
-        super().__init__(binary, f"--data_dir={data_dir}", *addresses, *flags)
+        argv = with_retentions([binary, f"--data_dir={data_dir}", *addresses, *flags])
+        init_if_new(argv)
+        super().__init__(*argv)
         if not self.serving.wait(ready_seconds) or not self.ports:
             self.kill()
             raise RuntimeError("the service did not start:\n" + "".join(self.lines[-20:]))
@@ -146,7 +150,7 @@ class Service(Program):
 
 def run_program(*argv: object, code: int = 0) -> subprocess.CompletedProcess[str]:
     """Runs a program to its end, and fails the test unless it exits with `code`."""
-    done = subprocess.run(list(map(str, argv)), capture_output=True, text=True, timeout=300, check=False)
+    done = subprocess.run(with_retentions(argv), capture_output=True, text=True, timeout=300, check=False)
     assert done.returncode == code, f"{argv} exited with {done.returncode}: {done.stdout}{done.stderr}"
     return done
 

@@ -2,6 +2,7 @@
 #include "beneficiary/switch/mode_table.h"
 #include "beneficiary/switch/serve.h"
 #include "beneficiary/switch/settings.h"
+#include "daybook/base/status.h"
 #include "daybook/observe/program.h"
 
 int main(int argc, char** argv) {
@@ -12,6 +13,8 @@ int main(int argc, char** argv) {
        .version = BENEFICIARY_VERSION,
        .env_prefix = "SWITCH"},
       beneficiary::switching::ReadSettings, [](const beneficiary::switching::Settings& settings) {
+        if (settings.init) return beneficiary::switching::Init(settings);
+        DAYBOOK_RETURN_IF_ERROR(beneficiary::switching::CheckDataDirectory(settings));
         return daybook::app::ServeUntilShutdown(
             {"beneficiary-switch", BENEFICIARY_VERSION, ""},
             {settings.wait_for_data ? settings.data_dir : "", settings.edges.admin_address,

@@ -165,15 +165,21 @@ absl::StatusOr<std::unique_ptr<ModeTable>> ModeTable::Open(const std::string& di
                                        NamesOf(of).without, ")"));
     }
     modes = *std::move(read);
-  } else if (of == ModesOf::kReads) {
-    daybook::Log(daybook::LogLevel::kWarning, "the data directory holds no modes: --initial_mode applies",
-                 {{"data_dir", directory}, {"mode", std::string(ModeName(initial))}});
   }
   {
     absl::MutexLock lock_current(&impl->mu);
     impl->current = std::make_shared<const Modes>(std::move(modes));
   }
   return std::unique_ptr<ModeTable>(new ModeTable(std::move(impl)));
+}
+
+bool ModeTable::ExistsIn(const std::string& directory) {
+  const auto has = [&directory](const char* name) {
+    std::error_code error;
+    return std::filesystem::exists(directory + name, error);
+  };
+  return has(NamesOf(ModesOf::kReads).lock) || has(NamesOf(ModesOf::kReads).file) ||
+         has(NamesOf(ModesOf::kWrites).file);
 }
 
 absl::Status ModeTable::CheckIsFree(const std::string& directory) {

@@ -83,6 +83,9 @@ class ModeTable {
                                                          const daybook::Clock& clock, ModesOf of = ModesOf::kReads);
   ~ModeTable();
 
+  // Returns whether a table has ever been opened in this directory.
+  static bool ExistsIn(const std::string& directory);
+
   // kFailedPrecondition: another process has the directory. Otherwise as Open.
   static absl::Status CheckIsFree(const std::string& directory);
 

@@ -21,6 +21,7 @@ namespace beneficiary::switching {
 // Thread safety: a value type. examples/beneficiary/docs/settings.md lists them.
 struct Settings {
   std::string data_dir;
+  bool init = false;           // prepare data_dir instead of serving
   bool wait_for_data = false;  // if another process has it
   std::string http_address;
   daybook::app::EdgeSettings edges;  // of the admin address

@@ -19,17 +19,17 @@ using store::internal::DataLayout;
 
 namespace {
 
-constexpr const char* kWithoutData = "the data directory holds no data: this process starts without any";
-
-absl::Status NoData(const DataDirectory& directory) {
+absl::Status NoData(const DataDirectory& directory, NewDirectory if_new) {
   if (HasLog(directory, store::internal::kReadModelsFolder)) {
     return absl::NotFoundError(
         absl::StrCat("there is no data in ", directory.path,
                      " except read models, which may be the last record of lost events. Keep them, and put the folder "
                      "events back or restore a backup into a new directory"));
   }
-  return absl::NotFoundError(absl::StrCat("there is no data in ", directory.path,
-                                          ": correct --data_dir, or start without --must_exist to begin with no data"));
+  return absl::NotFoundError(absl::StrCat(
+      "there is no data in ", directory.path, ". Mount its volume, correct --data_dir, or restore a backup. ",
+      if_new == NewDirectory::kNeedsInit ? "Only if this service is new, run it once with --init and the same settings"
+                                         : "To begin with no data, start without --must_exist"));
 }
 
 // Otherwise an operator who names the folder instead of restoring from it gets an empty service.
@@ -64,6 +64,7 @@ absl::Status CheckIsNoBackup(const std::string& path) { return store::internal::
 absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const std::vector<std::string>& stores,
                                                 NewDirectory if_new) {
   DAYBOOK_RETURN_IF_ERROR(CheckIsNoBackup(path));
+  DAYBOOK_RETURN_IF_ERROR(store::internal::CheckCopyIsFinished(path));
   std::error_code error;
   DataDirectory directory;
   directory.path = fs::absolute(path, error).lexically_normal().string();
@@ -77,10 +78,7 @@ absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const s
     }
   }
   if (directory.is_new) DAYBOOK_RETURN_IF_ERROR(CheckHoldsNoBackups(directory.path));
-  if (directory.is_new && fs::exists(fs::path(directory.path) / store::internal::kRelocatingFolder, error)) {
-    return absl::FailedPreconditionError(directory.path + " holds an unfinished copy. Run --relocate_from again");
-  }
-  if (directory.is_new && if_new == NewDirectory::kRefuse) return NoData(directory);
+  if (directory.is_new && if_new != NewDirectory::kCreate) return NoData(directory, if_new);
   for (const std::string& store : stores) {
     store::internal::CreatePrivateFolders((fs::path(directory.path) / store).parent_path(), error);
     if (error) {
@@ -88,7 +86,7 @@ absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const s
           absl::StrCat("the data directory ", directory.path, " cannot be created: ", error.message()));
     }
   }
-  if (directory.is_new) Log(LogLevel::kWarning, kWithoutData, {{"data_dir", directory.path}});
+  if (directory.is_new) Log(LogLevel::kInfo, "creating a new store", {{"data_dir", directory.path}});
   return directory;
 }
 
@@ -110,14 +108,6 @@ absl::StatusOr<std::vector<std::string>> EventLogsIn(const std::string& data_dir
       absl::StrCat(data_dir, " was created with ", there, there == 1 ? " partition" : " partitions", ", not ",
                    partitions, ". The number cannot be changed in place: start with ", there,
                    ", or copy the data into a multiple of that, with --relocate_from and a new --data_dir"));
-}
-
-absl::Status CheckLog(Position end, NewDirectory if_new, DataDirectory& directory) {
-  if (end != Position() || directory.is_new) return absl::OkStatus();
-  if (if_new == NewDirectory::kRefuse) return NoData(directory);
-  directory.is_new = true;
-  Log(LogLevel::kWarning, kWithoutData, {{"data_dir", directory.path}});
-  return absl::OkStatus();
 }
 
 void ExposeDataDirectory(const DataDirectory& directory, observe::Metrics& metrics) {

@@ -11,8 +11,7 @@
 
 namespace daybook::app {
 
-// What a process found in its --data_dir when it started. A mistyped directory is new, and looks like that of a service
-// without data.
+// What a process found in its --data_dir when it started.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(const DataDirectory directory,
 //                            OpenDataDirectory("/var/lib/beneficiary", {"events/0"}, NewDirectory::kRefuse));
@@ -20,18 +19,23 @@ namespace daybook::app {
 // Thread safety: a value type.
 struct DataDirectory {
   std::string path;     // absolute
-  bool is_new = false;  // it held no data
+  bool is_new = false;  // it held no store, or a log without events
 };
 
-enum class NewDirectory { kCreate, kRefuse };
+// What becomes of a directory without a store. The refusals differ in their advice.
+enum class NewDirectory {
+  kCreate,
+  kRefuse,     // because of --must_exist
+  kNeedsInit,  // a log, which only --init creates
+};
 
 // kFailedPrecondition if `path` is a backup or inside one. The stores and OpenDataDirectory check this themselves; call
 // it before writing any other file to a data directory.
 absl::Status CheckIsNoBackup(const std::string& path);
 
-// Looks for the stores in `path`, creates the directories above them, and logs a warning if none of them is there. Call
-// it before they are opened. kNotFound: there is none, and `if_new` is kRefuse; kUnavailable: the directory cannot be
-// read or created; kFailedPrecondition: it is a backup, or a folder of backups.
+// Looks for the stores in `path`, and creates the directories above them. Call it before they are opened. kNotFound:
+// there is none, and `if_new` is not kCreate; kUnavailable: the directory cannot be read or created;
+// kFailedPrecondition: it is a backup, a folder of backups, or the target of an unfinished copy.
 absl::StatusOr<DataDirectory> OpenDataDirectory(const std::string& path, const std::vector<std::string>& stores,
                                                 NewDirectory if_new);
 
@@ -42,10 +46,6 @@ absl::StatusOr<std::vector<std::string>> EventLogsIn(const std::string& data_dir
 bool HasLog(const DataDirectory& directory, const std::string& log);
 // How many partitions the directory has data of; 0 = it has none.
 std::size_t PartitionsIn(const std::string& data_dir);
-
-// A log without events counts as no data. Call it when the log has been opened, before anything is written; `end` is
-// its last position. Answers and logs as OpenDataDirectory.
-absl::Status CheckLog(Position end, NewDirectory if_new, DataDirectory& directory);
 
 // As data_dir_new. The directory outlives the metrics.
 void ExposeDataDirectory(const DataDirectory& directory, observe::Metrics& metrics);

@@ -40,6 +40,10 @@ struct EmbedOptions {
   // Where the rights of REST and gRPC callers come from. An app with access rules needs one of these to serve them.
   app::AdmissionOptions admission = {};
   bool open_access = false;
+  bool behind_proxy = false;  // only a proxy that authenticates callers can reach `http_address`
+  // Creates the log first. Set it only for the first start: it is refused if data_dir has a store. Without it, only a
+  // missing directory is created, and only if the two addresses above are on loopback or empty.
+  bool init = false;
   // Changes the other settings that Main takes from flags, such as `partitions`. May be empty.
   std::function<void(app::Settings&)> adjust = {};
 };

@@ -27,6 +27,7 @@
 #include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/store/internal/history.h"
 #include "daybook/store/internal/split_streams.h"
+#include "daybook/store/memory/memory_event_store.h"
 #include "daybook/v1/outcome.pb.h"
 #include "daybook/v1/process.pb.h"
 
@@ -433,6 +434,24 @@ absl::StatusOr<ImportReport> ImportLogs(
     const ImportOptions& options, bus::Bus& bus, const std::vector<const store::RocksEventReader*>& logs,
     std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_copies) {
   return RunImport(options, &bus, logs, partitions, open_copies);
+}
+
+absl::Status BeginEmptyJournal(const std::string& journal, std::size_t partitions, bus::Bus& bus) {
+  const ImportOptions defaults;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto producer, bus.NewProducer({.name = "journal", .topics = {journal}}));
+  for (std::size_t i = 0; i < partitions; ++i) {
+    const std::unique_ptr<store::EventStore> copy = store::NewMemoryEventStore();
+    const ImportTarget::Options options = {{journal, bus::BusPartition(static_cast<std::int32_t>(i))},
+                                           defaults.outcome_retention,
+                                           defaults.catch_up_timeout,
+                                           defaults.clock,
+                                           partitions};
+    const absl::StatusOr<std::unique_ptr<ImportTarget>> target = ImportTarget::Open(options, bus, *producer, *copy);
+    const absl::Status begun = target.ok() ? (*target)->BeginEmpty() : target.status();
+    // The first record admits the instances, so they can be faster in the other partitions.
+    if (i == 0 || !absl::IsFailedPrecondition(begun)) DAYBOOK_RETURN_IF_ERROR(begun);
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<ImportReport> internal::RelocateLogs(

@@ -77,6 +77,10 @@ absl::StatusOr<ImportReport> ImportLogs(
     const ImportOptions& options, bus::Bus& bus, const std::vector<const store::RocksEventReader*>& logs,
     std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_copies);
 
+// Writes the first record of each partition of an empty journal, which is then like that of a finished import without
+// events. If it is interrupted, the instances begin the other partitions themselves. Errors as ImportLogs.
+absl::Status BeginEmptyJournal(const std::string& journal, std::size_t partitions, bus::Bus& bus);
+
 }  // namespace daybook::cluster
 
 #endif  // DAYBOOK_CLUSTER_JOURNAL_IMPORT_H_

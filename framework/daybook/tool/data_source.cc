@@ -241,6 +241,7 @@ absl::StatusOr<std::unique_ptr<DataSource>> DataSource::Open(const std::string& 
   std::error_code error;
   std::unique_ptr<DataSource> source;
   DAYBOOK_RETURN_IF_ERROR(store::internal::CheckIsRestored(name));
+  DAYBOOK_RETURN_IF_ERROR(store::internal::CheckCopyIsFinished(name));
   if (!fs::exists(name, error)) {
     if (error) return CannotRead(name, error);
     if (!IsAdminAddress(name)) {

@@ -15,6 +15,7 @@
 #include "daybook/base/status.h"
 #include "daybook/codec/schema_compatibility.h"
 #include "daybook/store/internal/history_file.h"
+#include "daybook/store/internal/register_file.h"
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/backup_list.h"
 #include "daybook/tool/data_source.h"
@@ -54,6 +55,7 @@ bool IsEmptyDataDirectory(const fs::path& directory) {
     const bool holds_no_store = store::internal::IsLostAndFound(entry.path()) ||
                                 name == store::internal::kSupersededFolder || name == codec::kSchemasFile ||
                                 name == store::internal::kObsoleteModelsFile || name == store::internal::kFoldsFile ||
+                                name == store::internal::kTopicRolesFile || name == store::internal::kRegisterFile ||
                                 name.starts_with(store::internal::kHistoryFile) ||
                                 (entry.is_directory(error) && fs::is_empty(entry.path(), error));
     if (!holds_no_store) return false;
@@ -152,6 +154,7 @@ absl::Status RunPromote(const std::vector<std::string>& arguments, std::ostream&
   // In this order, an interruption never leaves a directory that starts without a new timeline.
   DAYBOOK_RETURN_IF_ERROR(RequestNewTimeline(directory, out));
   DAYBOOK_RETURN_IF_ERROR(SupersedeReadModels(directory, out));
+  if (!store::internal::DataLayout::Read(directory).has_log) out << "Run the service once with --init.\n";
   out << "Start the service. It continues from this log, rebuilds its read models, and refuses the ETags and\n"
       << "consistency tokens of lost changes.\n";
   return absl::OkStatus();

@@ -11,6 +11,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/journal_import.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/cluster/import_source.h"
@@ -40,6 +41,7 @@ absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, cons
     return absl::InvalidArgumentError(
         "--cluster_import: the directory is also --data_dir. Name a new --data_dir, for the cluster's first instance");
   }
+  DAYBOOK_RETURN_IF_ERROR(internal::MarkUnfinished(settings.data_dir, store::internal::kImportingFolder));
   DAYBOOK_ASSIGN_OR_RETURN(auto logs, internal::ImportSource::Open(import.from));
   const std::vector<const store::RocksEventReader*>& from = logs.readers;
   internal::JournalRequest request = {.topic = import.journal,
@@ -70,6 +72,10 @@ absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, cons
   };
   DAYBOOK_ASSIGN_OR_RETURN(const cluster::ImportReport done,
                            cluster::ImportLogs(options, bus, from, plan.partitions, open_copies));
+  const std::filesystem::path mark = std::filesystem::path(settings.data_dir) / store::internal::kImportingFolder;
+  std::filesystem::remove(mark, error);
+  if (error) return absl::UnavailableError(mark.string() + ": " + error.message() + ". Check --data_dir");
+  DAYBOOK_RETURN_IF_ERROR(internal::SyncDataDirectory(settings.data_dir));
   Log(LogLevel::kInfo, "the journal holds the whole log: start the instances",
       {{"journal", import.journal},
        {"partitions", static_cast<std::int64_t>(plan.partitions)},

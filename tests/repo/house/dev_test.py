@@ -25,6 +25,8 @@ FAKE_SERVICE = '''#!/usr/bin/env python3
 import http.server, os, signal, sys, threading
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 flags = dict(a.lstrip("-").split("=", 1) for a in sys.argv[1:] if "=" in a)
+if "--init" in sys.argv:
+    sys.exit()
 print("FLAGS", sorted(flags.items()), flush=True)
 if flags.get("fail"):
     sys.exit(int(flags["fail"]))

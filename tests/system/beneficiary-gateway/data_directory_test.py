@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A mistyped --data_dir: every role says that it starts without data, and --must_exist refuses it.
+"""A --data_dir without a store: each role that starts on it says so, and --must_exist refuses it.
 
     data_directory_test.py BENEFICIARY
 """
@@ -14,7 +14,7 @@ import threading
 import unittest
 import urllib.request
 
-from stack.daybook import ROLES, role_flags
+from stack.daybook import ROLES, role_flags, with_retentions
 
 BENEFICIARY = ""
 # Without brokers, a new query service must be told the number of partitions.
@@ -32,9 +32,10 @@ class DataDirectoryTest(unittest.TestCase):
         self.brokers.bind(("127.0.0.1", 0))
 
     def command(self, role: str, data_dir: str, *flags: str) -> list[str]:
-        return [BENEFICIARY, *role_flags(role), f"--data_dir={data_dir}", "--admin_address=127.0.0.1:0",
-                "--drain_timeout=0s", f"--kafka_brokers=127.0.0.1:{self.brokers.getsockname()[1]}",
-                *FLAGS.get(role, []), *flags]
+        return with_retentions([
+            BENEFICIARY, *role_flags(role), f"--data_dir={data_dir}", "--admin_address=127.0.0.1:0",
+            "--drain_timeout=0s", f"--kafka_brokers=127.0.0.1:{self.brokers.getsockname()[1]}",
+            *FLAGS.get(role, []), *flags])
 
     def test_a_directory_without_data_is_refused_if_it_must_exist(self) -> None:
         for role in ROLES:
@@ -50,28 +51,29 @@ class DataDirectoryTest(unittest.TestCase):
         for role in ROLES:
             with self.subTest(role=role):
                 data_dir = os.path.join(self.directory, role)
-                warnings, admin = self.start(self.command(role, data_dir))
-                self.assertIn("the data directory holds no data: this process starts without any", warnings)
+                if role != "command":
+                    os.mkdir(data_dir, 0o700)  # it has no log, so it needs no --init
+                messages, admin = self.start(self.command(role, data_dir))
+                self.assertIn("creating a new store", messages)
                 with urllib.request.urlopen(f"http://{admin}/status", timeout=30) as answer:
                     self.assertEqual(json.load(answer)["data_dir"], {"path": data_dir, "new": True})
                 with urllib.request.urlopen(f"http://{admin}/metrics", timeout=30) as answer:
                     self.assertIn("\ndata_dir_new 1\n", answer.read().decode())
 
     def start(self, command: list[str]) -> tuple[list[str], str]:
-        """Gives the warnings up to the line that says where it serves, and its admin address."""
+        """Gives the messages up to the line that says where it serves, and its admin address."""
         process = subprocess.Popen(command, stderr=subprocess.PIPE, text=True)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         assert process.stderr is not None
-        warnings = []
+        messages = []
         for line in process.stderr:
             told = json.loads(line)
             if told["message"] == "serving":
                 # It must not wait for a reader of its log.
                 threading.Thread(target=process.stderr.read, daemon=True).start()
-                return warnings, told["admin"]
-            if told["level"] == "warning":
-                warnings.append(told["message"])
+                return messages, told["admin"]
+            messages.append(told["message"])
         raise AssertionError(f"{command[0]} did not start")
 
 

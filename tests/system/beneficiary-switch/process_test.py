@@ -62,8 +62,8 @@ class ProcessTest(unittest.TestCase):
             self.assertFalse(os.path.exists(self.data_dir))
 
     def test_what_cannot_be_opened_exits_with_1_and_is_named(self):
-        for flags, told in ((["--http_address=256.1.1.1:1"], "256.1.1.1"), (["--bos_address=nowhere"], "nowhere"),
-                            (["--data_dir=/proc/no"], "/proc/no")):
+        for flags, told in (([f"--http_address={self.bos.address}"], self.bos.address),
+                            (["--bos_address=nowhere"], "nowhere"), (["--data_dir=/proc/no"], "/proc/no")):
             done = run(f"--data_dir={self.data_dir}", "--http_address=127.0.0.1:0", "--admin_address=127.0.0.1:0",
                        *flags)
             self.assertEqual(done.returncode, 1, (flags, done.stderr))
@@ -78,6 +78,15 @@ class ProcessTest(unittest.TestCase):
         with self.start(f"--config={config}") as switch:
             status = switch.admin("GET", "/api/status")[1]
             self.assertEqual((status["modes"]["for_all"], status["fallback"]), ("daybook", "none"))
+
+    def test_an_empty_directory_needs_init_once(self):
+        os.mkdir(self.data_dir)
+        flags = (f"--data_dir={self.data_dir}", "--http_address=127.0.0.1:0", "--admin_address=127.0.0.1:0")
+        self.assertRegex(run(*flags, "--wait_for_data").stderr, "there is no data in .*--init")
+        self.assertEqual(os.listdir(self.data_dir), [])
+        self.assertEqual([run(*flags, "--init").returncode for _ in range(2)], [0, 1])
+        with self.start() as switch:
+            self.assertEqual(switch.stop(), 0)
 
     def test_a_second_process_on_the_directory_exits_and_says_why(self):
         with self.start():

@@ -77,7 +77,7 @@ class ImportTest(unittest.TestCase):
 
     def flags(self, topic: str) -> list[str]:
         return [f"--cluster={topic}", "--cluster_replication=1", f"--kafka_brokers={self.brokers.bootstrap}",
-                KEPT_OUTCOMES]
+                "--cluster_retention=forever", KEPT_OUTCOMES]
 
     def command(self, topic: str, old: pathlib.Path) -> list[str]:
         return [BINARY, f"--cluster_import={old}", f"--data_dir={self.directory / 'first'}", *self.flags(topic)]
@@ -172,6 +172,8 @@ class ImportTest(unittest.TestCase):
                                  capture_output=True, text=True, timeout=120, check=False)
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("or was interrupted", refused.stderr)
+        alone = run_program(BINARY, f"--data_dir={self.directory / 'first'}", "--admin_address=127.0.0.1:0", code=1)
+        self.assertIn("holds an unfinished import", alone.stderr)
 
 
 if __name__ == "__main__":

@@ -138,7 +138,7 @@ def main():
             directories += 1
             assert directories <= 10 * arguments.kills, "hardly a kill falls into an ingestion: this shows nothing"
             # Killed until it is through, and begun anew in another directory until enough kills have hit.
-            directory = tempfile.mkdtemp(dir=data_dir)
+            directory = os.path.join(data_dir, str(directories))
             found = kill_until_through(arguments.binary, directory, rng, whole, arguments.kills - hits)
             if found == 0:
                 continue  # nobody disturbed this one

@@ -279,7 +279,7 @@ class ProcessTest(unittest.TestCase):
         self.assertGreater(len(told[0][2]), 0)
         self.assertEqual(len({item["id"] for item in told[1][2]}), 2 * len(told[0][2]))
 
-    def test_a_directory_without_events_is_named_or_refused(self):
+    def test_a_directory_without_a_log_needs_init_once(self):
         def serves_from(service):
             directory = json.loads(service.request("GET", "/status", edge="admin")[2])["data_dir"]
             metrics = service.request("GET", "/metrics", edge="admin")[2].decode()
@@ -287,17 +287,24 @@ class ProcessTest(unittest.TestCase):
             self.assertRegex(metrics, r"\ndata_dir_bytes [1-9]")
             return directory
 
-        flags = ("--must_exist", "--http_address=127.0.0.1:0", "--grpc_address=", "--admin_address=")
-        done = run(f"--data_dir={self.data_dir}", *flags)
-        self.assertEqual(done.returncode, 1, done.stderr)
-        self.assertIn(f"there is no data in {self.data_dir}", done.stderr)
+        flags = (f"--data_dir={self.data_dir}", "--http_address=127.0.0.1:0", "--grpc_address=", "--admin_address=")
+        self.assertIn(f"there is no data in {self.data_dir}", run(*flags, "--must_exist").stderr)
         self.assertFalse(os.path.exists(self.data_dir))
-        for _ in range(2):  # an earlier start has made a log, and it is empty
-            with Service(BINARY, self.data_dir) as service:
-                service.wait_line("the data directory holds no data")
+        os.mkdir(self.data_dir, 0o700)
+        done = run(*flags)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertRegex(done.stderr, f"there is no data in {self.data_dir}.*--init")
+        self.assertEqual(os.listdir(self.data_dir), [])
+        for other, told in (("--verify", "one task"), ("--queries_only", "has no log")):
+            self.assertIn(told, run(*flags, "--init", other).stderr)
+        self.assertEqual(run(*flags, "--init", "--must_exist").returncode, 0)
+        again = run(*flags, "--init")
+        self.assertEqual(again.returncode, 1)
+        self.assertIn("already has a log", again.stderr)
+        for _ in range(2):
+            with Service(BINARY, self.data_dir, "--must_exist") as service:
                 self.assertEqual(serves_from(service), {"path": self.data_dir, "new": True})
                 self.assertEqual(service.stop(), 0)
-        self.assertEqual(run(f"--data_dir={self.data_dir}", *flags).returncode, 1)
         with Service(BINARY, self.data_dir, f"--bos_records={SAMPLE}", "--bos_instance=uk") as service:
             self.assertEqual(service.stop(), 0)
         with Service(BINARY, self.data_dir, "--must_exist") as service:

@@ -48,17 +48,17 @@ class HistoryTest(case.ParcelsCase):
         self.write(3)
         self.back_up()
         before = contents_of(self.backups)
-        for end in (0, 2):
-            self.kill()
-            shutil.rmtree(self.data / "events")
-            if end > 0:
-                shutil.copytree(older, self.data / "events")
-            self.start(1)
-            conflict = f"has reached position 5, but events/0 ends at position {end}"
-            self.assertIn(conflict, self.daybook("verify", self.admin, code=1))
-            self.assertIn(conflict, self.back_up(code=1))
-            self.kill()
-            self.assertIn(conflict, self.run_on(self.data, "--verify", code=1))
+        self.kill()
+        shutil.rmtree(self.data / "events")
+        for settings in (["--admin_address=127.0.0.1:0"], ["--init"]):
+            self.assertIn("the last record of lost events", self.run_on(self.data, *settings, code=1))
+        shutil.copytree(older, self.data / "events")
+        self.start(1)
+        conflict = "has reached position 5, but events/0 ends at position 2"
+        self.assertIn(conflict, self.daybook("verify", self.admin, code=1))
+        self.assertIn(conflict, self.back_up(code=1))
+        self.kill()
+        self.assertIn(conflict, self.run_on(self.data, "--verify", code=1))
         self.assertEqual(contents_of(self.backups), before)
 
         self.daybook("promote", self.data_dir)

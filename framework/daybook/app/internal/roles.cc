@@ -35,6 +35,14 @@ std::vector<RoleRule> RoleRules() {
        .with = {kQueryService},
        .message =
            "$role cannot be combined with $with, because a query service has no log. Set it on the command side"},
+      {.roles = {kInit},
+       .with = {kQueryService, kGateway},
+       .message =
+           "$role cannot be combined with $with, which has no log and fills a new directory itself. Remove $role"},
+      {.roles = {kInit},
+       .with = {kVerify, kShowState, kImport, kTopicTask, kDryRun, kMissingRows, kPlanUpgrade, kRelocate, kPrintAccess,
+                kLeavesCluster},
+       .message = one_task},
       {.roles = {kLeavesCluster}, .with = {kCluster}, .message = "$role cannot be combined with $with"},
       {.roles = {kVerify, kShowState, kImport, kDryRun, kMissingRows}, .with = {kTopicTask}, .message = one_task},
       {.roles = {kDryRun, kMissingRows}, .with = {kVerify}, .message = one_task},

@@ -28,7 +28,11 @@ enum class ProcessRole {
   kCommandSideOption,
   kWaitsForUpstream,
   kLeavesCluster,
+  // Ports of extensions. The value is the address.
+  kClusterListener,
+  kWritesListener,
   // Tasks that run instead of serving.
+  kInit,
   kVerify,
   kShowState,
   kImport,

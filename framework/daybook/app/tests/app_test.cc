@@ -28,6 +28,7 @@ class AppTest : public ::testing::TestWithParam<std::size_t> {
     running_.reset();
     const Settings local = Settings::ForTests(directory_.path());
     settings.data_dir = local.data_dir;
+    settings.may_start_empty = true;
     settings.partitions = GetParam();
     settings.edges.http_address = local.edges.http_address;
     settings.edges.grpc_address = local.edges.grpc_address;

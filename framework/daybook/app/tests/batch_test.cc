@@ -33,6 +33,7 @@ class BatchedService {
   explicit BatchedService(Settings settings = {}) {
     const Settings local = Settings::ForTests(directory_.path());
     settings.data_dir = local.data_dir;
+    settings.may_start_empty = true;
     settings.edges.http_address = local.edges.http_address;
     settings.edges.grpc_address = local.edges.grpc_address;
     settings.edges.admin_address = local.edges.admin_address;

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "daybook/app/internal/startup/new_store.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/temporary_directory.h"
@@ -79,13 +80,59 @@ TEST_F(DataDirectoryTest, TheNumberOfPartitionsIsFixedOnceThereIsData) {
   EXPECT_TRUE(absl::IsFailedPrecondition(EventLogsIn(Path("old"), 4).status()));
 }
 
-TEST_F(DataDirectoryTest, ALogWithoutEventsIsNoData) {
-  DataDirectory directory{Path("data"), false};
-  EXPECT_TRUE(CheckLog(Position(7), NewDirectory::kRefuse, directory).ok());
-  EXPECT_FALSE(directory.is_new);
-  EXPECT_TRUE(absl::IsNotFound(CheckLog(Position(), NewDirectory::kRefuse, directory)));
-  EXPECT_TRUE(CheckLog(Position(), NewDirectory::kCreate, directory).ok());
-  EXPECT_TRUE(directory.is_new);
+class NewStoreTest : public DataDirectoryTest {
+ protected:
+  Settings Local(const std::string& name) const {
+    Settings settings = Settings::ForTests(Path(name));
+    settings.may_start_empty = false;
+    return settings;
+  }
+  static std::string Start(const Settings& settings) { return MakeParcelApp().Start(settings).status().ToString(); }
+};
+
+TEST_F(NewStoreTest, AnEmptyDirectoryIsRefusedUntilInitHasRun) {
+  std::filesystem::create_directories(Path("volume/lost+found"));
+  Settings settings = Local("volume");
+  settings.partitions = 3;
+  EXPECT_THAT(Start(settings), AllOf(HasSubstr("there is no data in " + Path("volume")), HasSubstr("--init")));
+  EXPECT_FALSE(std::filesystem::exists(Path("volume/events")));
+  ASSERT_EQ(internal::InitLog(settings), absl::OkStatus());
+  EXPECT_EQ(PartitionsIn(Path("volume")), 3U);
+  EXPECT_THAT(internal::InitLog(settings).ToString(), HasSubstr("already has a log"));
+  settings.must_exist = true;
+  EXPECT_EQ(Start(settings), "OK");
+}
+
+TEST_F(NewStoreTest, OnlyAMissingDirectoryOnLoopbackIsCreatedUnasked) {
+  for (const auto address : {&EdgeSettings::http_address, &EdgeSettings::grpc_address, &EdgeSettings::admin_address}) {
+    Settings settings = Local("new");
+    for (const char* const remote : {"0.0.0.0:1", "[::]:1", ":1", "192.0.2.1:1", "example.com:1"}) {
+      settings.edges.*address = remote;
+      EXPECT_TRUE(internal::NeedsInit(settings)) << remote;
+    }
+    for (const char* const local : {"", "127.0.0.1:1", "[::1]:1", "localhost:1"}) {
+      settings.edges.*address = local;
+      EXPECT_FALSE(internal::NeedsInit(settings)) << local;
+    }
+  }
+  for (const auto port : {internal::ProcessRole::kClusterListener, internal::ProcessRole::kWritesListener}) {
+    Settings settings = Local("new");
+    settings.roles.Declare(internal::ProcessRole::kCluster, "cluster", "journal");
+    settings.roles.Declare(port, "address", "0.0.0.0:1");
+    EXPECT_TRUE(internal::NeedsInit(settings));
+  }
+  std::filesystem::create_directory_symlink(Path("unmounted/data"), Path("link"));
+  EXPECT_THAT(Start(Local("link")), HasSubstr("--init"));
+  EXPECT_EQ(Start(Local("new")), "OK");
+}
+
+TEST_F(NewStoreTest, NeitherAStartNorInitAcceptsAnUnfinishedCopy) {
+  for (const std::string mark : {"relocating", "importing", "restoring"}) {
+    std::filesystem::create_directories(Path(mark) + "/" + mark);
+    EXPECT_THAT(Start(Settings::ForTests(Path(mark))), HasSubstr("holds an unfinished"));
+    EXPECT_THAT(internal::InitLog(Local(mark)).ToString(), HasSubstr("holds an unfinished"));
+    EXPECT_EQ(PartitionsIn(Path(mark)), 0U);
+  }
 }
 
 TEST_F(DataDirectoryTest, OneThatCannotBeCreatedIsNamed) {

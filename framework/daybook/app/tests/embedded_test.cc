@@ -146,6 +146,15 @@ TEST_F(EmbeddedTest, AnAppInAGlobalVariableEndsWithTheProcess) {
   EXPECT_EQ(Get(*Embed(MakeParcelApp()), "7").status(), absl::OkStatus());
 }
 
+TEST_F(EmbeddedTest, AnEmptyDirectoryNeedsInitWhichCannotStaySet) {
+  std::filesystem::create_directory(Folder());
+  EXPECT_THAT(HistoryApp().Embed({.data_dir = Folder()}).status().ToString(), HasSubstr("--init"));
+  EXPECT_TRUE(std::filesystem::is_empty(Folder()));
+  EXPECT_EQ(HistoryApp().Embed({.data_dir = Folder(), .init = true}).status(), absl::OkStatus());
+  EXPECT_THAT(HistoryApp().Embed({.data_dir = Folder(), .init = true}).status().ToString(), HasSubstr("has a log"));
+  EXPECT_EQ(HistoryApp().Embed({.data_dir = Folder()}).status(), absl::OkStatus());
+}
+
 TEST_F(EmbeddedTest, RefusesAnInvalidInlineShare) {
   const auto adjust = [](Settings& settings) { settings.process_inline_share = 50; };
   EXPECT_THAT(HistoryApp().Embed({.data_dir = Folder(), .adjust = adjust}).status().ToString(), HasSubstr("0 to 1"));

@@ -77,6 +77,12 @@ absl::Status ImportTarget::Finish() {
   return follower_->ReadToEnd(options_.catch_up_timeout);
 }
 
+absl::Status ImportTarget::BeginEmpty() {
+  if (follower_->stats().next == bus::Offset()) return Finish();
+  return absl::FailedPreconditionError(
+      absl::StrCat("another process has begun to write to the journal ", options_.journal.ToString()));
+}
+
 void ImportTarget::Restart(Pass pass) {
   pass_ = pass;
   had_ = copy_.DurableWatermark();

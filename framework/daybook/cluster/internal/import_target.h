@@ -56,6 +56,8 @@ class ImportTarget {
   absl::Status Begin();
   // Lets instances begin.
   absl::Status Finish();
+  // Like Finish, for a partition that gets no import. kFailedPrecondition: it has records.
+  absl::Status BeginEmpty();
 
   // Starts to give it everything.
   void Restart(Pass pass);

@@ -125,6 +125,20 @@ absl::Status CheckIsRestored(const std::string& path) {
                                                     " NEW_DIRECTORY`, and use that directory"));
 }
 
+absl::Status CheckCopyIsFinished(const std::string& path) {
+  const auto has = [&path](const char* mark) {
+    std::error_code error;
+    return !path.empty() && std::filesystem::exists(std::filesystem::path(path) / mark, error);
+  };
+  if (has(kRelocatingFolder)) {
+    return absl::FailedPreconditionError(path + " holds an unfinished copy. Run --relocate_from again");
+  }
+  if (!has(kImportingFolder)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      path + " holds an unfinished import. Run --cluster_import again. If another import has filled the journal, " +
+      "start on an empty directory instead");
+}
+
 absl::Status CheckIsNoBackup(const std::string& path) {
   DAYBOOK_RETURN_IF_ERROR(CheckIsRestored(path));
   const std::optional<std::filesystem::path> backup = EnclosingBackup(path);

@@ -17,11 +17,13 @@ inline constexpr char kEventsFolder[] = "events";
 inline constexpr char kReadModelsFolder[] = "read-models";
 inline constexpr char kSupersededFolder[] = "superseded";  // what `daybook promote` has moved aside
 inline constexpr char kRelocatingFolder[] = "relocating";  // the logs, until --relocate_from has finished
-inline constexpr char kRestoringFolder[] = "restoring";    // exists until a restore from a repository has finished
+inline constexpr char kImportingFolder[] = "importing";    // exists until --cluster_import has finished
+inline constexpr char kRestoringFolder[] = "restoring";    // exists until a restore has finished
 inline constexpr char kFoldsFile[] = "folds";
 inline constexpr char kHistoryFile[] = "history";
 inline constexpr char kObsoleteModelsFile[] = "obsolete-models";
 inline constexpr char kQuerySourceFile[] = "query-source";
+inline constexpr char kTopicRolesFile[] = "topic-roles";
 inline constexpr char kBackupList[] = "backup.json";                  // see docs/internals/formats/backup.md
 inline constexpr char kRepositoryFile[] = "daybook-repository.json";  // marks a backup repository
 
@@ -57,6 +59,9 @@ absl::Status CheckIsNoBackup(const std::string& path);
 
 // kFailedPrecondition if `path` is a repository or an unfinished restore. Neither can even be read as a data directory.
 absl::Status CheckIsRestored(const std::string& path);
+
+// kFailedPrecondition if --relocate_from or --cluster_import has begun to fill `path`, and has not finished.
+absl::Status CheckCopyIsFinished(const std::string& path);
 
 }  // namespace daybook::store::internal
 

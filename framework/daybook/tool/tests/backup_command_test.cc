@@ -138,7 +138,7 @@ TEST_F(BackupCommandTest, TheLastBackupBeforeATimeCanBeRestored) {
   EXPECT_EQ(EndsOf(restored_), std::vector<std::uint64_t>({1, 1}));
 }
 
-TEST_F(BackupCommandTest, ADamagedBackupIsRefusedBeforeAnythingIsWritten) {
+TEST_F(BackupCommandTest, ADamagedBackupLeavesOnlyAMarkOnWhichNoServiceStarts) {
   Work(data_, 20);
   ASSERT_EQ(Backup(), absl::OkStatus());
   const FoundBackup backup = *FindBackup(backups_);
@@ -157,7 +157,8 @@ TEST_F(BackupCommandTest, ADamagedBackupIsRefusedBeforeAnythingIsWritten) {
   Flip(backup.path / kBackupList);
   EXPECT_EQ(Restore(backup.path, restored_).code(), absl::StatusCode::kDataLoss);
   Flip(backup.path / kBackupList);
-  EXPECT_FALSE(fs::exists(restored_));
+  EXPECT_TRUE(fs::is_empty(restored_ + "/restoring"));
+  EXPECT_EQ(std::distance(fs::directory_iterator(restored_), {}), 1);
   EXPECT_EQ(Restore(backups_, restored_), absl::OkStatus());
 }
 
@@ -254,7 +255,8 @@ TEST_F(BackupCommandTest, ARestoreThatFailsLeavesNothing) {
   ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &before), 0);
   signal(SIGXFSZ, handler);
   EXPECT_THAT(std::string(refused.message()), HasSubstr("File too large"));
-  EXPECT_TRUE(fs::is_empty(restored_));
+  EXPECT_TRUE(fs::is_empty(restored_ + "/restoring"));
+  EXPECT_EQ(std::distance(fs::directory_iterator(restored_), {}), 1);
   EXPECT_EQ(Restore(backups_, restored_), absl::OkStatus());
 }
 

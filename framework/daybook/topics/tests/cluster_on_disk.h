@@ -123,6 +123,7 @@ struct StartOptions {
   absl::Duration retention = absl::InfiniteDuration();
   std::function<void(cluster::CopyFolders&)> adjust_folders = [](cluster::CopyFolders&) {};
   absl::Duration move_after = absl::Minutes(5);
+  bool needs_init = false;
 };
 
 class ClusterRecoveryTest : public ::testing::Test {
@@ -135,6 +136,7 @@ class ClusterRecoveryTest : public ::testing::Test {
   absl::StatusOr<Node> TryJoin(const std::string& name, const StartOptions& start = {}) {
     internal::JournalRequest request = {start.journal, Path(name), start.partitions, start.replication};
     request.retention = start.retention;
+    request.needs_init = start.needs_init;
     DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, *bus_));
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *bus_));
     if (start.copies != 0) {

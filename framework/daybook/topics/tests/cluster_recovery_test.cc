@@ -106,6 +106,31 @@ TEST_F(ClusterRecoveryTest, ADirectoryWithDataCreatesNoTopic) {
   EXPECT_FALSE(HasTopic("new"));
 }
 
+TEST_F(ClusterRecoveryTest, ANewJournalNeedsInitAndItsReplicasDoNot) {
+  const auto init = [this] { return internal::InitJournal({kJournal, Path("job"), kPartitions, 1}, *bus_); };
+  EXPECT_THAT(JoinRefusal("a", {.needs_init = true}), AllOf(HasSubstr("does not exist"), HasSubstr("--init")));
+  EXPECT_FALSE(HasTopic(kJournal));
+  CreateTopic();  // as an operator for Kafka does on new brokers
+  EXPECT_THAT(JoinRefusal("a", {.needs_init = true}), AllOf(HasSubstr("has no records"), HasSubstr("--init")));
+  ASSERT_EQ(init(), absl::OkStatus());
+  EXPECT_THAT(TextOf(init()), HasSubstr("already has records"));
+  const Node first = Join("a", {.needs_init = true});
+  first.OpenAccounts();
+  const std::vector<Seen> seen = first.DepositToAll();
+  EXPECT_EQ(Join("b", {.needs_init = true}).CountValidTags(seen), kAccounts);
+  EXPECT_THAT(TextOf(init()), HasSubstr("already has records"));
+}
+
+TEST_F(ClusterRecoveryTest, TheDirectoryOfAFailedImportIsRefusedUntilTheImportHasFinished) {
+  EXPECT_TRUE(absl::IsNotFound(Import("embedded", "a")));
+  EXPECT_THAT(TextOf(TryAlone("a").status()), HasSubstr("holds an unfinished import"));
+  EXPECT_THAT(TextOf(internal::InitJournal({"new", Path("a"), kPartitions, 1}, *bus_)), HasSubstr("unfinished import"));
+  EXPECT_THAT(TextOf(Import("a", "b")), HasSubstr("holds an unfinished import"));
+  Alone("embedded").OpenAccounts();
+  ASSERT_EQ(Import("embedded", "a"), absl::OkStatus());
+  Join("a", {.journal = "new"}).DepositToAll();
+}
+
 // --- A lost journal --------------------------------------------------------------------------------------------------
 
 class JournalLossTest : public ClusterRecoveryTest {

@@ -246,6 +246,7 @@ TEST_F(SecondReleaseTest, ASplitStreamIsRefusedUntilABranchIsChosen) {
   EXPECT_EQ(ReasonOf(Do(moved_, runtime::Deposit(1)).status()), "STREAM_MISPLACED");
   EXPECT_EQ(Do(unmoved_, runtime::Deposit(1))->revision, Revision(3));
   EXPECT_THAT(Relocate("").ToString(), HasSubstr(stream + " is split"));
+  EXPECT_THAT(app_.Open({.data_dir = settings_.data_dir}).status().ToString(), HasSubstr("holds an unfinished copy"));
   EXPECT_THAT(Relocate(stream + " 7").ToString(), HasSubstr("Name one of these"));
   EXPECT_THAT(Relocate(stream).ToString(), HasSubstr("line 1"));
   ASSERT_EQ(Relocate(absl::StrCat("\xef\xbb\xbf# the older one\r\n ", stream, "\t", 1 - HomeOf("all"), " \r\n")),

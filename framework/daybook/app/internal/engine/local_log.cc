@@ -95,7 +95,8 @@ class LocalLog final : public StoredLog {
                        "new directory, and keep this one, whose other logs may be newer"));
     }
     DAYBOOK_RETURN_IF_ERROR(OpenLogs(Logs::kMissing, store::Durability::kSynced, options));
-    return CheckLog(LongestEnd(), IfNew(options), opened_.directory);
+    if (LongestEnd() == Position()) opened_.directory.is_new = true;
+    return absl::OkStatus();
   }
 
   absl::StatusOr<runtime::Partition*> StartPartitions(const ServiceParts& parts, const EngineOptions& options,

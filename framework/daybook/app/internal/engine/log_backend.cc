@@ -8,6 +8,7 @@
 namespace daybook::app::internal {
 
 NewDirectory LogBackend::IfNew(const EngineOptions& options) {
+  if (options.needs_init && options.external_events.sources.empty()) return NewDirectory::kNeedsInit;
   return options.must_exist ? NewDirectory::kRefuse : NewDirectory::kCreate;
 }
 

@@ -55,7 +55,8 @@ class ReplicatedLog final : public StoredLog {
     // The journal has everything, so a replica needs no sync, and may be missing.
     DAYBOOK_RETURN_IF_ERROR(OpenLogs(Logs::kExisting, store::Durability::kUnsynced, options));
     DAYBOOK_RETURN_IF_ERROR(OpenLogs(Logs::kMissing, store::Durability::kUnsynced, options));
-    return CheckLog(LongestEnd(), IfNew(options), opened_.directory);
+    if (LongestEnd() == Position()) opened_.directory.is_new = true;
+    return absl::OkStatus();
   }
 
   absl::StatusOr<runtime::Partition*> StartPartitions(const ServiceParts& parts, const EngineOptions& /*options*/,

@@ -1,6 +1,9 @@
 #include "daybook/topics/internal/cluster/import_source.h"
 
+#include <fcntl.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <map>
 #include <system_error>
@@ -116,6 +119,23 @@ absl::Status ImportSource::PassOnRequirements(store::EventStore& log) const {
   return app::internal::RequireRegister(erasure_register, log);
 }
 
+absl::Status MarkUnfinished(const std::string& data_dir, const char* mark) {
+  const std::filesystem::path folder = std::filesystem::path(data_dir) / mark;
+  std::error_code error;
+  if (std::filesystem::exists(folder, error)) return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(store::internal::CheckCopyIsFinished(data_dir));  // one of the other kind
+  if (store::internal::DataLayout::Read(data_dir).has_log) return absl::OkStatus();
+  store::internal::CreatePrivateFolders(folder, error);
+  if (error) return absl::UnavailableError(absl::StrCat(folder.string(), ": ", error.message(), ". Check --data_dir"));
+  return SyncDataDirectory(data_dir);
+}
+
+absl::Status SyncDataDirectory(const std::string& data_dir) {
+  if (daybook::internal::WriteAndSync(data_dir, O_RDONLY | O_DIRECTORY, "")) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat(data_dir, ": ", std::generic_category().message(errno), ". Check --data_dir"));
+}
+
 std::string UnplacedPartOf(const App& app) {
   for (const AggregatePart& aggregate : app.aggregates()) {
     if (aggregate.is_used_by_others && aggregate.placement.key_of == nullptr) return aggregate.category;
@@ -124,6 +144,8 @@ std::string UnplacedPartOf(const App& app) {
 }
 
 absl::StatusOr<ImportSource> ImportSource::Open(const std::string& from) {
+  DAYBOOK_RETURN_IF_ERROR(store::internal::CheckIsRestored(from));
+  DAYBOOK_RETURN_IF_ERROR(store::internal::CheckCopyIsFinished(from));
   if (!store::internal::DataLayout::Read(from).has_log) {
     return absl::NotFoundError(
         absl::StrCat(from, " holds no log. Name the data directory of a stopped service, or one backup"));
@@ -163,12 +185,6 @@ absl::StatusOr<ImportSource> ImportSource::Open(const std::string& from) {
 
 absl::StatusOr<cluster::ImportOptions> ImportSource::Prepare(const App& app, const app::Settings& settings,
                                                              std::size_t partitions) {
-  std::error_code error;
-  const std::filesystem::path inside =
-      std::filesystem::relative(std::filesystem::absolute(settings.data_dir, error), stored.directory, error);
-  if (!settings.relocate_from.empty() && !inside.empty() && *inside.begin() != "..") {
-    return absl::InvalidArgumentError("--data_dir is inside " + stored.directory + ". Name a directory beside it");
-  }
   cluster::ImportOptions options;
   DAYBOOK_ASSIGN_OR_RETURN(options.kept_branches, ReadKeptBranches(settings.keep_branches));
   DAYBOOK_ASSIGN_OR_RETURN(erasure_register, app::internal::CheckBeforeImport(app.parts(), stored.directory,

@@ -30,6 +30,12 @@ struct ImportSource {
   std::string erasure_register;
 };
 
+// Creates the folder `mark` in the new data directory of a copy, so that no service starts there until it is
+// gone (store/internal/data_layout.h). A directory that has a log already is left as it is.
+absl::Status MarkUnfinished(const std::string& data_dir, const char* mark);
+// Makes the removal or renaming of a mark durable.
+absl::Status SyncDataDirectory(const std::string& data_dir);
+
 // Returns an aggregate that other aggregates' decisions use, and that has no PlacementOf; "" if there is none.
 std::string UnplacedPartOf(const App& app);
 

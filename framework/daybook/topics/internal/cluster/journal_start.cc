@@ -7,13 +7,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "daybook/app/data_directory.h"
+#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/topic_setup.h"
 #include "daybook/bus/new_topic.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/internal/journal_survey.h"
+#include "daybook/cluster/journal_import.h"
 #include "daybook/cluster/journal_topic.h"
+#include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::topics::internal {
@@ -92,12 +95,18 @@ absl::Status CheckIsNew(const JournalRequest& request, Marker marker, const std:
                                                "log into the journal: --cluster_import=", request.data_dir,
                                                " --data_dir=NEW_DIRECTORY"));
   }
-  if (marker == Marker::kUnwritten) return absl::OkStatus();
-  return cluster::internal::JournalLost(
-      request.topic,
-      absl::StrCat(finding, ", but the topic ", cluster::internal::MarkerTopicOf(request.topic),
-                   " shows that a cluster has used it"),
-      "This instance has no data. To start an empty service on purpose, give --cluster another name");
+  if (marker == Marker::kWritten) {
+    return cluster::internal::JournalLost(
+        request.topic,
+        absl::StrCat(finding, ", but the topic ", cluster::internal::MarkerTopicOf(request.topic),
+                     " shows that a cluster has used it"),
+        "This instance has no data. To start an empty service on purpose, give --cluster another name");
+  }
+  if (!request.needs_init || app::PartitionsIn(request.data_dir) > 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the journal ", request.topic, " ", finding, ", and there is no data in ", request.data_dir,
+                   ". Check --cluster, --kafka_brokers and the volume. Only if this cluster is new, run one instance "
+                   "once with --init and the same settings"));
 }
 
 absl::Status CheckPartitionsFlag(const JournalRequest& request, std::size_t partitions) {
@@ -192,6 +201,20 @@ absl::Status CreateJournal(const JournalRequest& request, const JournalPlan& pla
   return absl::FailedPreconditionError(absl::StrCat("another process has just created the topic ", request.topic,
                                                     " with ", found.partitions, " partitions, not ", wanted.partitions,
                                                     ": give all instances the same --partitions"));
+}
+
+absl::Status InitJournal(const JournalRequest& request, bus::Bus& bus) {
+  DAYBOOK_RETURN_IF_ERROR(store::internal::CheckCopyIsFinished(request.data_dir));
+  DAYBOOK_ASSIGN_OR_RETURN(const JournalPlan plan, PlanJournal(request, bus));
+  if (std::ranges::any_of(plan.ranges, [](const bus::OffsetRange& range) { return range.end > bus::Offset(); })) {
+    return absl::FailedPreconditionError("the journal " + request.topic +
+                                         " already has records. Start the instances without --init");
+  }
+  DAYBOOK_RETURN_IF_ERROR(CreateJournal(request, plan, bus));
+  DAYBOOK_RETURN_IF_ERROR(cluster::BeginEmptyJournal(request.topic, plan.partitions, bus));
+  Log(LogLevel::kInfo, "the journal has an empty log: start the instances",
+      {{"journal", request.topic}, {"partitions", static_cast<std::int64_t>(plan.partitions)}});
+  return absl::OkStatus();
 }
 
 }  // namespace daybook::topics::internal

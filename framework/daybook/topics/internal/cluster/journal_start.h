@@ -30,6 +30,7 @@ struct JournalRequest {
   For purpose = For::kInstance;         // only an import may replace a journal that was deleted
   bool needs_one_partition = false;
   absl::Duration retention = absl::InfiniteDuration();  // of a new topic, and the least of an existing one
+  bool needs_init = false;  // refuse a journal without records, unless the directory has a log
 
   // Demands exactly so many partitions, unless `count` is 0.
   void Require(std::size_t count) {
@@ -48,11 +49,16 @@ struct JournalPlan {
 // Changes nothing. kFailedPrecondition, with a safe next step:
 //   JOURNAL_LOST       the topic has lost records, or it is missing or empty although a cluster has used it
 //   REPLICA_MISMATCH   the directory has data that is not from this journal
-//   without a reason   the topic's settings or --partitions are wrong, or a new journal is not replicated safely
+//   without a reason   the topic's settings or --partitions are wrong, or a new journal needs --init or is not
+//                      replicated safely
 absl::StatusOr<JournalPlan> PlanJournal(const JournalRequest& request, bus::Bus& bus);
 
 // Creates the topic if the plan says so. Several instances may do that at the same time.
 absl::Status CreateJournal(const JournalRequest& request, const JournalPlan& plan, bus::Bus& bus);
+
+// Does what --init asks of a cluster: creates the journal, and writes the records that show it to exist, so that
+// instances may join it with empty directories. Errors as PlanJournal; kFailedPrecondition: it has records already.
+absl::Status InitJournal(const JournalRequest& request, bus::Bus& bus);
 
 }  // namespace daybook::topics::internal
 

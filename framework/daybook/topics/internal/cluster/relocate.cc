@@ -1,8 +1,5 @@
 #include "daybook/topics/internal/cluster/relocate.h"
 
-#include <fcntl.h>
-
-#include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -15,7 +12,6 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/schemas.h"
-#include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/relocation.h"
@@ -32,17 +28,27 @@ absl::Status Relocate(const App& app, const app::Settings& settings) {
       store::internal::HasStore(directory / store::internal::kReadModelsFolder)) {
     return absl::FailedPreconditionError("--relocate_from: " + settings.data_dir + " has data. Name a new --data_dir");
   }
+  std::error_code error;
+  const std::filesystem::path inside =
+      std::filesystem::relative(std::filesystem::absolute(directory, error), settings.relocate_from, error);
+  if (!inside.empty() && *inside.begin() != "..") {
+    return absl::InvalidArgumentError("--data_dir is inside " + settings.relocate_from +
+                                      ". Name a directory beside it");
+  }
+  DAYBOOK_RETURN_IF_ERROR(MarkUnfinished(settings.data_dir, store::internal::kRelocatingFolder));
   DAYBOOK_ASSIGN_OR_RETURN(ImportSource source, ImportSource::Open(settings.relocate_from));
   const std::size_t partitions = settings.partitions > 1 ? settings.partitions : source.readers.size();
   DAYBOOK_ASSIGN_OR_RETURN(const cluster::ImportOptions options, source.Prepare(app, settings, partitions));
-  std::error_code error;
   const auto failure = [&] {
     return absl::UnavailableError(absl::StrCat(unfinished.string(), ": ", error.message(), ". Check --data_dir"));
   };
   std::vector<std::unique_ptr<store::EventStore>> opened;
   const auto open_stores = [&]() -> absl::StatusOr<std::vector<store::EventStore*>> {
-    std::filesystem::remove_all(unfinished, error);  // of an interrupted run
-    if (!error) store::internal::CreatePrivateFolders(unfinished, error);
+    const std::vector<std::filesystem::directory_entry> leftovers(
+        std::filesystem::directory_iterator(unfinished, error), {});
+    for (const std::filesystem::path& of_earlier_run : leftovers) {
+      if (!error) std::filesystem::remove_all(of_earlier_run, error);
+    }
     if (error) return failure();
     std::vector<store::EventStore*> stores;
     for (const std::string& folder : store::internal::DataLayout::ForNew(partitions).logs) {
@@ -65,9 +71,8 @@ absl::Status Relocate(const App& app, const app::Settings& settings) {
   for (const auto& one : app.aggregates()) schemas.insert(schemas.end(), one.schemas.begin(), one.schemas.end());
   app::KeepSchemas(settings.data_dir, schemas);
   std::filesystem::rename(unfinished, directory / store::internal::kEventsFolder, error);
-  if (!error && !daybook::internal::WriteAndSync(directory, O_RDONLY | O_DIRECTORY, ""))
-    error.assign(errno, std::generic_category());
   if (error) return failure();
+  DAYBOOK_RETURN_IF_ERROR(SyncDataDirectory(settings.data_dir));
   Log(LogLevel::kInfo, "the new directory holds the log: start the service on it, with this number of --partitions",
       {{"data_dir", settings.data_dir},
        {"partitions", static_cast<std::int64_t>(partitions)},

@@ -42,12 +42,18 @@ struct DatabaseOptions {
 //
 //   static constexpr std::string_view kSchema = "CREATE TABLE totals (id text PRIMARY KEY, cents bigint)";
 //
+// A restricted caller's query sees only the rows of its clients, and may read only tables with the owner column, or
+// those that belong to no client:
+//
+//   static constexpr std::array kSharedTables = {"currency"};
+//
 // Thread safety: copies share their state. Use them with one App, from one thread, and run one service of it at a time.
 // Invariants:
 //   1. Each event takes effect exactly once, and no transaction ends inside a command, unless a state row is refused.
 //   2. Tables that were built from another history of the log, or by another fold, are neither written nor served.
 //   3. Neither commands nor the service's readiness depend on the database.
 //   4. No error and no log line contains the password.
+//   5. Unless its query is Shared, a handler gets no row, and no total over rows, that its caller may not read.
 class Database {
  public:
   explicit Database(DatabaseOptions options);
@@ -61,10 +67,11 @@ class Database {
   template <class P, class Request, class Response>
   auto Read(absl::StatusOr<Response> (*read)(const Request&, Reader&)) const {
     return [self = *this, read](const Request& request, const app::Caller& caller, QueryReply<Response> reply) {
-      self.Submit(P::kName, caller, [read, request, reply = std::move(reply)](absl::StatusOr<Reader*> reader) mutable {
-        if (!reader.ok()) return reply(reader.status());
-        reply(read(request, **reader));
-      });
+      self.Submit(P::kName, *Request::descriptor(), caller,
+                  [read, request, reply = std::move(reply)](absl::StatusOr<Reader*> reader) mutable {
+                    if (!reader.ok()) return reply(reader.status());
+                    reply(read(request, **reader));
+                  });
     };
   }
 
@@ -81,7 +88,7 @@ class Database {
   Database(std::in_place_t /*tag*/, OptionsSource options);
   app::internal::ModelPart Add(internal::Definition definition,
                                std::vector<std::shared_ptr<app::Extension>>& extensions) const;
-  void Submit(std::string_view model, const app::Caller& caller,
+  void Submit(std::string_view model, const google::protobuf::Descriptor& request, const app::Caller& caller,
               absl::AnyInvocable<void(absl::StatusOr<Reader*>)> read) const;
 
   std::shared_ptr<Impl> impl_;

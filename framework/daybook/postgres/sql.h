@@ -65,8 +65,9 @@ class Sql {
 //   DAYBOOK_RETURN_IF_ERROR(reader.Select(*totals.mutable_items(), "SELECT id, cents FROM totals LIMIT $1", 50));
 //
 // Errors, which the handler can return as they are: kUnavailable (reason DATABASE_UNAVAILABLE); kDeadlineExceeded
-// (QUERY_TIMEOUT); kInvalidArgument (BAD_PARAMETER) if a value does not fit its type; and kInternal if the statement is
-// wrong, or a column fits no field.
+// (QUERY_TIMEOUT); kInvalidArgument (BAD_PARAMETER) if a value does not fit its type; kPermissionDenied
+// (CLIENT_NOT_ALLOWED) if the caller is restricted, and a table cannot be limited to its clients; and kInternal if the
+// statement is wrong, or a column fits no field.
 //
 // Thread safety: use it only during the handler's call, on that thread.
 class Reader {

@@ -22,6 +22,7 @@
 #include "daybook/postgres/internal/checkpoints.h"
 #include "daybook/postgres/internal/fold_record.h"
 #include "daybook/postgres/internal/partition_sync.h"
+#include "daybook/postgres/internal/row_security.h"
 #include "daybook/postgres/internal/translator.h"
 #include "daybook/postgres/internal/writer_watch.h"
 #include "daybook/projection/internal/external_model.h"
@@ -42,6 +43,7 @@ class Model final : public projection::internal::ExternalModel {
     Definition definition;
     Catalog catalog;
     std::vector<std::string> replaced;  // the read models of earlier releases, whose schemas are dropped
+    RowSecurity row_security;
     std::function<void(projection::internal::RowsHandler)> read_rows = {};
     // Returns whether the partition's leader runs without this read model.
     std::function<bool(PartitionId)> leader_lacks = [](PartitionId) { return false; };
@@ -67,6 +69,7 @@ class Model final : public projection::internal::ExternalModel {
   // Opens a query's transaction. kFailedPrecondition: its snapshot lacks something that this process has shown,
   // or that a stalled writer does not write, or the tables do not fit this program.
   absl::Status BeginRead(Connection& database) const;
+  const RowSecurity& row_security() const { return options_.row_security; }
 
   // The model outlives the result.
   runtime::internal::LeaderWork AsLeaderWork() const;

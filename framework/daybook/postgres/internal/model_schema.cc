@@ -43,7 +43,8 @@ absl::Status Model::PrepareSchemas(Connection& database) {
     if (on_rebuild_) DAYBOOK_RETURN_IF_ERROR(record_.NoteRequestedRebuild(database));
     DAYBOOK_ASSIGN_OR_RETURN(schema, Schema::Read(database, schema_));
   }
-  return WithAdvice(OpenTables(database, schema));
+  DAYBOOK_RETURN_IF_ERROR(WithAdvice(OpenTables(database, schema)));
+  return difference_ ? absl::OkStatus() : options_.row_security.Install(database, schema);
 }
 
 absl::Status Model::WithAdvice(const absl::Status& error) const {

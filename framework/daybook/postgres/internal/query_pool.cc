@@ -49,8 +49,9 @@ absl::Status BeingBuilt(const Model& model) {
 
 class SnapshotReader final : public PooledReader {
  public:
-  SnapshotReader(Connection& database, const app::Caller& caller, absl::Duration deadline)
-      : database_(database), caller_(caller), deadline_(deadline) {}
+  // `security` is null unless the transaction is restricted.
+  SnapshotReader(Connection& database, const app::Caller& caller, const RowSecurity* security, absl::Duration deadline)
+      : database_(database), caller_(caller), security_(security), deadline_(deadline) {}
 
   const app::Caller& caller() const override { return caller_; }
 
@@ -58,6 +59,8 @@ class SnapshotReader final : public PooledReader {
     if (MonotonicNow() > deadline_) return ForCallers(absl::DeadlineExceededError("the query took too long"));
     absl::StatusOr<Result> result = database_.Query(statement);
     if (!result.ok()) return ForCallers(result.status());
+    const absl::Status checked = security_ == nullptr ? absl::OkStatus() : security_->CheckReads(database_);
+    if (!checked.ok()) return ReasonOf(checked) == "CLIENT_NOT_ALLOWED" ? checked : ForCallers(checked);
     return result;
   }
 
@@ -74,6 +77,7 @@ class SnapshotReader final : public PooledReader {
 
   Connection& database_;
   const app::Caller& caller_;
+  const RowSecurity* const security_;
   const absl::Duration deadline_;
 };
 
@@ -93,11 +97,12 @@ QueryPool::~QueryPool() {
   is_stopping_ = true;
 }
 
-void QueryPool::Submit(const Model& model, app::Caller caller, Read read) {
+void QueryPool::Submit(const Model& model, app::Caller caller, app::ClientSet visible, Read read) {
   {
     const absl::MutexLock lock(&mu_);
     if (jobs_.size() < kWaitingQueriesMax) {
-      jobs_.push_back({&model, std::move(caller), std::move(read), MonotonicNow() + options_.query_timeout});
+      jobs_.push_back(
+          {&model, std::move(caller), std::move(visible), std::move(read), MonotonicNow() + options_.query_timeout});
       return;
     }
   }
@@ -124,10 +129,13 @@ void QueryPool::Work(const std::stop_token& stop) {
   std::optional<Connection> database;
   while (std::optional<Job> job = Take()) {
     deadline = job->deadline;
+    const RowSecurity* const security = job->visible.IsAll() ? nullptr : &job->model->row_security();
     if (const absl::Status begun = Begin(*job->model, check, database); !begun.ok()) {
       job->read(absl::IsFailedPrecondition(begun) ? BeingBuilt(*job->model) : ForCallers(begun));
+    } else if (const absl::Status restricted = RowSecurity::Restrict(*database, job->visible); !restricted.ok()) {
+      job->read(ForCallers(restricted));
     } else {
-      SnapshotReader reader(*database, job->caller, deadline);
+      SnapshotReader reader(*database, job->caller, security, deadline);
       const absl::Status thrown = runtime::internal::GuardUserCode("the query's handler", [&] { job->read(&reader); });
       if (!thrown.ok()) Log(LogLevel::kError, "a query failed", {{"error", StorableText(thrown)}});
     }

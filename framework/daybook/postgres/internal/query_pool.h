@@ -34,13 +34,14 @@ class QueryPool {
   // Fails the queries that have not finished.
   ~QueryPool();
 
-  // Does not block. The model outlives the pool.
-  void Submit(const Model& model, app::Caller caller, Read read);
+  // Does not block. The model outlives the pool. `read` sees only the rows of the `visible` clients.
+  void Submit(const Model& model, app::Caller caller, app::ClientSet visible, Read read);
 
  private:
   struct Job {
     const Model* model;
     app::Caller caller;
+    app::ClientSet visible;
     Read read;
     absl::Duration deadline;  // monotonic
   };

@@ -86,8 +86,10 @@ class BeneficiaryApi final : public app::Extension {
     service_ = std::make_unique<Service>(context, options_);
     RestOptions rest = {.admission = context.admission};
     if (subscriptions_ != nullptr) rest.other_paths = subscriptions_->OpenApiPaths();
+    // Every endpoint admits its callers, and behind a proxy the legacy one must refuse them in the form of BOS.
+    const daybook::http::RouteOptions route = {.skips_authentication = context.admission->authentication() == nullptr};
     for (Endpoint& endpoint : Endpoints(*service_, rest)) {
-      router.Add(endpoint.method, endpoint.path_template, std::move(endpoint.handler));
+      router.Add(endpoint.method, endpoint.path_template, std::move(endpoint.handler), route);
     }
     grpc_ = std::make_unique<GrpcApi>(*service_, GrpcOptions{.admission = context.admission});
     for (const daybook::rpc::ServiceEntry& entry : grpc_->services()) services.push_back(entry);

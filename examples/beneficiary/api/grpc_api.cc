@@ -23,8 +23,13 @@ GrpcApi::GrpcApi(Service& service, GrpcOptions options) {
 GrpcApi::~GrpcApi() = default;
 
 std::vector<daybook::rpc::ServiceEntry> GrpcApi::services() {
-  return {{v1::BeneficiaryCommands::service_full_name(), impl_->commands.get()},
-          {v1::BeneficiaryQueries::service_full_name(), impl_->queries.get()}};
+  // Every method admits its callers, and refuses them in this service's error domain.
+  return {{.name = v1::BeneficiaryCommands::service_full_name(),
+           .service = impl_->commands.get(),
+           .skips_authentication = true},
+          {.name = v1::BeneficiaryQueries::service_full_name(),
+           .service = impl_->queries.get(),
+           .skips_authentication = true}};
 }
 
 }  // namespace beneficiary::api

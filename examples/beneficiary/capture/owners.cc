@@ -95,9 +95,9 @@ void Owners::Impl::Take(const absl::StatusOr<http::ClientResponse>& answer) {
     failed = read.status();
     if (read.ok()) next = *std::move(read);
   } else if (answer.ok() &&
-             (answer->status == http::StatusCode::kUnauthorized || absl::StrContains(answer->body, "role-required"))) {
-    failed = absl::UnavailableError(
-        "it requires an admin role: set DAYBOOK_TOKEN_FILE to a readable file with a valid token");
+             (answer->status == http::StatusCode::kUnauthorized || absl::StrContains(answer->body, "role-required") ||
+              absl::StrContains(answer->body, "peer-secret-required"))) {
+    failed = absl::UnavailableError(absl::StrCat("it ", http::ExplainAdminRefusal(*answer)));
   } else if (answer.ok() && answer->status != http::StatusCode::kNotModified) {
     const bool is_refused = answer->status == http::StatusCode::kForbidden;
     failed = absl::UnavailableError(

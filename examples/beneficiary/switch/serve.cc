@@ -1,8 +1,10 @@
 #include "beneficiary/switch/serve.h"
 
 #include <array>
+#include <filesystem>
 #include <memory>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "beneficiary/switch/admin.h"
@@ -17,6 +19,7 @@
 #include "daybook/app/admin_protection.h"
 #include "daybook/app/answers.h"
 #include "daybook/app/data_directory.h"
+#include "daybook/app/ports.h"
 #include "daybook/auth/oidc.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
@@ -96,8 +99,28 @@ absl::StatusOr<const http::Server*> ServeClients(const Settings& settings, const
 
 }  // namespace
 
-absl::Status Serve(const Settings& settings, app::Host& host) {
+absl::Status Init(const Settings& settings) {
   DAYBOOK_RETURN_IF_ERROR(app::CheckIsNoBackup(settings.data_dir));
+  if (ModeTable::ExistsIn(settings.data_dir)) {
+    return absl::FailedPreconditionError(settings.data_dir + " already has a switch's data. Start without --init");
+  }
+  return ModeTable::Open(settings.data_dir, settings.initial_mode, Clock::System()).status();
+}
+
+absl::Status CheckDataDirectory(const Settings& settings) {
+  DAYBOOK_RETURN_IF_ERROR(app::CheckIsNoBackup(settings.data_dir));
+  std::error_code error;
+  const bool is_missing =
+      std::filesystem::symlink_status(settings.data_dir, error).type() == std::filesystem::file_type::not_found;
+  const bool is_local =
+      !app::IsBeyondLoopback(settings.http_address) && !app::IsBeyondLoopback(settings.edges.admin_address);
+  if (ModeTable::ExistsIn(settings.data_dir) || (is_missing && is_local)) return absl::OkStatus();
+  return absl::NotFoundError("there is no data in " + settings.data_dir +
+                             ". Mount its volume, or correct --data_dir. Only if this switch is new, run it once with "
+                             "--init");
+}
+
+absl::Status Serve(const Settings& settings, app::Host& host) {
   app::EdgeSettings edges = settings.edges;
   DAYBOOK_RETURN_IF_ERROR(app::ProtectAdmin(daybook::auth::Oidc(), edges, host));
   SwitchOptions options = settings.options;

@@ -7,10 +7,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/admin_protection.h"
+#include "daybook/app/ports.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 
-DAYBOOK_FLAG(std::string, data_dir, "Data", "switch-data", "where the modes are stored; created if it does not exist");
+DAYBOOK_FLAG(std::string, data_dir, "Data", "switch-data", "where the modes are stored; see --init");
+DAYBOOK_FLAG(bool, init, "Data", false, "prepare an empty data_dir, and exit; needed once, for a new switch");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
              "if another process uses data_dir, wait until it exits instead of failing immediately");
 
@@ -22,6 +24,9 @@ DAYBOOK_FLAG(std::vector<std::string>, admin_host_names, "Edges", {},
              "host names that are allowed for admin_address; IP addresses and localhost always work");
 DAYBOOK_FLAG(bool, authenticate_clients, "Edges", false,
              "require a token of oidc_issuer at http_address too; otherwise only BOS and Daybook check the clients");
+DAYBOOK_FLAG(bool, behind_proxy, "Edges", false,
+             "declare that only a proxy that authenticates callers can reach http_address beyond loopback");
+DAYBOOK_FLAG(bool, open_access, "Edges", false, "pass on every caller's requests and headers, even beyond loopback");
 DAYBOOK_FLAG(std::string, identity_header, "Edges", "X-Caller-Identity",
              "the header (and gRPC metadata) in which the reverse proxy identifies the caller");
 DAYBOOK_FLAG(int, http_threads, "Edges", 1, "number of threads that serve http_address");
@@ -165,12 +170,27 @@ absl::Status ReadWrites(SwitchOptions& options) {
   return Positive(options.write_timeout, "write_timeout");
 }
 
+// The sides trust the identity headers that the switch passes on.
+absl::Status CheckClientPort(const Settings& settings) {
+  daybook::app::EdgeSettings edges;
+  edges.http_address = settings.http_address;
+  edges.behind_proxy = FlagValue(FLAGS_behind_proxy);
+  edges.open_access = FlagValue(FLAGS_open_access);
+  if (settings.authenticate_clients) {
+    if (edges.open_access)
+      return absl::InvalidArgumentError("--open_access contradicts --authenticate_clients. Remove --open_access");
+    edges.admission.authentication.emplace();
+  }
+  return daybook::app::CheckApiPorts(edges, {.how_to_require_tokens = "Set --authenticate_clients and --oidc_issuer"});
+}
+
 }  // namespace
 
 absl::StatusOr<Settings> ReadSettings() {
   Settings settings;
   settings.data_dir = FlagValue(FLAGS_data_dir);
   if (settings.data_dir.empty()) return absl::InvalidArgumentError("--data_dir must not be empty");
+  settings.init = FlagValue(FLAGS_init);
   settings.wait_for_data = FlagValue(FLAGS_wait_for_data);
   settings.http_address = FlagValue(FLAGS_http_address);
   settings.edges.admin_address = FlagValue(FLAGS_admin_address);
@@ -178,6 +198,7 @@ absl::StatusOr<Settings> ReadSettings() {
   DAYBOOK_RETURN_IF_ERROR(daybook::app::ReadAdminSettings(settings.edges));
   settings.admin_host_names = FlagValue(FLAGS_admin_host_names);
   settings.authenticate_clients = FlagValue(FLAGS_authenticate_clients);
+  DAYBOOK_RETURN_IF_ERROR(CheckClientPort(settings));
   settings.http_threads = FlagValue(FLAGS_http_threads);
   DAYBOOK_RETURN_IF_ERROR(Count(settings.http_threads, "http_threads", 64).status());
   settings.drain_timeout = FlagValue(FLAGS_drain_timeout);

@@ -6,7 +6,7 @@
 #include "daybook/app/edge_settings.h"
 #include "daybook/app/host.h"
 
-// Gives the admin address of a program without an App the same tokens, roles, audit log and TLS as an App has.
+// Gives the admin address of a program without an App the same tokens, roles, secret, audit log and TLS as an App has.
 //
 //   EdgeSettings edges = {.admin_address = "127.0.0.1:9091"};
 //   DAYBOOK_RETURN_IF_ERROR(ReadAdminSettings(edges));
@@ -16,8 +16,8 @@
 // Thread safety: as Host.
 namespace daybook::app {
 
-// Reads the admin roles and the admin address's TLS files. A program that calls it has these settings.
-// kInvalidArgument names a wrong one.
+// Reads the admin roles, the admin address's TLS files and the peer secret, which the process then sends to other admin
+// addresses. A program that calls it has these settings. kInvalidArgument names a wrong one.
 absl::Status ReadAdminSettings(EdgeSettings& edges);
 
 // Starts `authentication` if it is enabled, and leaves it in `edges.admission`. Call it before Host::ServeProbes, or

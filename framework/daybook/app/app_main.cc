@@ -7,7 +7,9 @@
 #include "daybook/app/data_wait.h"
 #include "daybook/app/internal/access/access_report.h"
 #include "daybook/app/internal/access/exposures.h"
+#include "daybook/app/internal/api/access_checks.h"
 #include "daybook/app/internal/startup/assembly.h"
+#include "daybook/app/internal/startup/new_store.h"
 #include "daybook/app/internal/upgrade/plan_upgrade.h"
 #include "daybook/app/state_page.h"
 #include "daybook/app/verify.h"
@@ -34,12 +36,15 @@ absl::Status App::Run(const app::Settings& settings) const {
   for (const auto& extension : extensions_) {
     if (const std::optional<absl::Status> done = extension->RunInstead(*this, settings)) return *done;
   }
+  if (settings.init) return app::internal::InitLog(settings);
   if (!settings.relocate_from.empty()) {
     return absl::InvalidArgumentError(
         "--relocate_from uses the cluster's import. Link daybook::topics, and add "
         "app.With(daybook::topics::Cluster()). It needs no Kafka");
   }
   const app::Settings adjusted = app::internal::AdjustedSettings(*this, extensions_, settings);
+  // With --wait_for_data, the start would refuse this only after the running process has stopped.
+  DAYBOOK_RETURN_IF_ERROR(app::internal::CheckPorts(parts_, extensions_, adjusted.edges));
   const app::DataWait wait = {
       adjusted.wait_for_data ? adjusted.data_dir : "", adjusted.edges.admin_address, {}, adjusted.edges.admin_tls};
   return app::ServeUntilShutdown({info_.name, info_.version, ""}, wait, [&](app::Host& host) {

@@ -21,7 +21,9 @@ DAYBOOK_FLAG(std::string, write_clients_header, "Edges", "",
 DAYBOOK_FLAG(std::string, roles_header, "Edges", "",
              "the header in which the proxy lists the caller's roles: names separated by commas, or *");
 DAYBOOK_FLAG(bool, open_access, "Edges", false,
-             "for development: let every caller do everything, although the service declares an owner or roles");
+             "let every caller do everything, even beyond loopback, and even if the service declares access rules");
+DAYBOOK_FLAG(bool, behind_proxy, "Edges", false,
+             "declare that only a proxy that authenticates callers can reach REST and gRPC beyond loopback");
 DAYBOOK_FLAG(std::vector<std::string>, cors_origins, "Edges", {},
              "the origins whose pages may call the REST API, such as https://app.example.org, separated by commas");
 DAYBOOK_FLAG(double, caller_rate, "Edges", 0,
@@ -73,6 +75,7 @@ absl::StatusOr<EdgeSettings> ReadEdgeSettings() {
     return absl::InvalidArgumentError("TLS needs both --tls_certificate_file and --tls_key_file");
   }
   settings.open_access = FlagValue(FLAGS_open_access);
+  settings.behind_proxy = FlagValue(FLAGS_behind_proxy);
   settings.cors_origins = FlagValue(FLAGS_cors_origins);
   DAYBOOK_RETURN_IF_ERROR(ReadAdminSettings(settings));
   settings.drain_timeout = FlagValue(FLAGS_drain_timeout);

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/app/admission.h"
+#include "daybook/base/peer_secret.h"
 #include "daybook/base/tls.h"
 
 namespace daybook::app {
@@ -33,10 +34,12 @@ struct EdgeSettings {
   AdmissionOptions admission;   // without on_refused
   std::optional<TlsFiles> tls;  // of REST and gRPC; nullopt = in the clear
   absl::Duration drain_timeout;
-  bool open_access = false;                    // start without the headers that the declared access rules need
+  bool open_access = false;                    // every caller may do everything, on any address
   std::vector<std::string> cors_origins = {};  // see http::ServerOptions
   AdminRoles admin_roles = {};
   std::optional<TlsFiles> admin_tls = {};  // of the admin address; nullopt = in the clear
+  bool behind_proxy = false;               // only a proxy that authenticates callers can reach REST and gRPC
+  PeerSecret peer_secret = {};             // of the ports between instances, and of the admin address
 };
 
 // kInvalidArgument: a setting that makes no sense; the message names it.

@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "daybook/app/answer_metrics.h"
+#include "daybook/app/internal/api/authentication.h"
 #include "daybook/app/internal/startup/listeners.h"
+#include "daybook/app/ports.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app {
@@ -24,6 +26,8 @@ bool IsReadyForCallers(const observe::Health& health) {
 
 absl::StatusOr<const Edges*> Edges::Serve(const EdgeSettings& settings, http::Router router,
                                           std::vector<rpc::ServiceEntry> services, Host& host) {
+  DAYBOOK_RETURN_IF_ERROR(CheckApiPorts(settings, {.how_to_require_tokens = "Set an authentication"}));
+  DAYBOOK_RETURN_IF_ERROR(internal::RequireAuthentication(settings.admission, services, host));
   Edges& edges = host.Keep(std::unique_ptr<Edges>(new Edges()));
   host.AtStop([&edges, limit = settings.drain_timeout] { edges.Drain(limit); });
   if (!settings.http_address.empty()) {

@@ -32,8 +32,8 @@ class Edges {
  public:
   // Starts both servers, which are listening when this returns. The host drains them before it stops the parts that
   // were started earlier: they accept no new connections, and requests in flight get drain_timeout to finish. The
-  // services must outlive the servers. kFailedPrecondition: an address is in use. kInvalidArgument: a route is
-  // invalid.
+  // services must outlive the servers. kFailedPrecondition: an address is in use. kInvalidArgument: a route or a
+  // service is invalid, or CheckApiPorts refuses an address.
   static absl::StatusOr<const Edges*> Serve(const EdgeSettings& settings, http::Router router,
                                             std::vector<rpc::ServiceEntry> services, Host& host);
 

@@ -8,8 +8,10 @@
 #include "daybook/app/data_directory.h"
 #include "daybook/app/internal/api/access_checks.h"
 #include "daybook/app/internal/api/api.h"
+#include "daybook/app/internal/api/authentication.h"
 #include "daybook/app/internal/startup/assembly.h"
 #include "daybook/app/internal/startup/listeners.h"
+#include "daybook/app/internal/startup/new_store.h"
 #include "daybook/grpc/server.h"
 #include "daybook/observe/private_files.h"
 
@@ -21,10 +23,12 @@ constexpr absl::Duration kEmbeddedDrainTimeout = absl::Seconds(10);
 absl::StatusOr<app::Settings> EmbeddedSettings(const EmbedOptions& options) {
   app::Settings settings;
   settings.data_dir = options.data_dir;
+  settings.init = options.init;
   settings.edges.http_address = options.http_address;
   settings.edges.admin_address = options.admin_address;
   settings.edges.admission = options.admission;
   settings.edges.open_access = options.open_access;
+  settings.edges.behind_proxy = options.behind_proxy;
   settings.edges.drain_timeout = kEmbeddedDrainTimeout;
   if (options.adjust) options.adjust(settings);
   if (settings.data_dir.empty()) return absl::InvalidArgumentError("App::Embed needs a data_dir");
@@ -62,6 +66,7 @@ absl::Status WithOptionsHint(const absl::Status& status) {
 app::Settings WithoutUnusedAccessCheck(app::Settings settings) {
   app::EdgeSettings& edges = settings.edges;
   if (edges.http_address.empty() && !edges.admission.knows_clients() && !edges.admission.knows_roles()) {
+    edges.behind_proxy = false;
     edges.open_access = true;
   }
   return settings;
@@ -83,6 +88,7 @@ struct EmbeddedApp::Impl {
     DAYBOOK_ASSIGN_OR_RETURN(
         api, app::internal::Api::Make(info.name, parts, engine, routes.admission, absl::OkStatus(), nullptr));
     services = std::move(routes.grpc);
+    DAYBOOK_RETURN_IF_ERROR(app::internal::RequireAuthentication(routes.edges->admission, services, host));
     edges.admission = routes.edges->admission;
     if (edges.http_address.empty()) return app::internal::PublicAddresses();
     DAYBOOK_ASSIGN_OR_RETURN(rest, app::internal::StartRest(edges, std::move(routes.rest), host));
@@ -109,6 +115,7 @@ absl::StatusOr<std::unique_ptr<EmbeddedApp>> App::Embed(EmbedOptions options) co
   const app::Settings settings = app::internal::AdjustedSettings(*this, extensions_, given);
   impl->edges = settings.edges;
   DAYBOOK_RETURN_IF_ERROR(app::CheckIsNoBackup(settings.data_dir));
+  if (settings.init) DAYBOOK_RETURN_IF_ERROR(WithOptionsHint(app::internal::InitLog(settings)));
   observe::WarnIfOthersCanRead(settings.data_dir);
   DAYBOOK_RETURN_IF_ERROR(
       WithOptionsHint(app::internal::StartServiceWith(std::bind_front(&EmbeddedApp::Impl::Serve, impl.get()), *this,

@@ -9,13 +9,13 @@
 
 namespace daybook::app {
 
-// Protects admin endpoints that expose stored data. Other machines can often reach the admin address for metrics and
-// health checks.
+// Protects admin endpoints that expose stored data, or that change something.
 //
 //   router.Add(http::Method::kGet, "/state", LocalOnly(http::Answering(…)));
 
 // Wraps a handler so that it serves only programs and the console on this machine. Other callers and sites get 403.
-// With admin roles, it serves the operators who have --admin_data_role instead, on any machine.
+// With admin roles, it serves the operators who have --admin_data_role instead, on any machine. The peer secret
+// always admits a request.
 http::Handler LocalOnly(http::Handler handler);
 
 // Wraps a handler that changes something. Each request is logged, and other sites get 403.

@@ -6,6 +6,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
@@ -57,7 +58,7 @@ ProcessReport ReportOf(const std::string& address, http::Client& client, const s
   if (report.ready && status.ok() &&
       (status->status == http::StatusCode::kUnauthorized || status->status == http::StatusCode::kForbidden)) {
     report.ready = false;
-    report.why = "its admin address requires a role. Set DAYBOOK_TOKEN_FILE to a readable file with a valid token";
+    report.why = absl::StrCat("its admin address ", http::ExplainAdminRefusal(*status));
   }
   return report;
 }

@@ -5,9 +5,11 @@
 #include "daybook/base/status.h"
 #include "daybook/runtime/partition_set.h"
 
-DAYBOOK_FLAG(std::string, data_dir, "Data", "",
-             "where events and read models are stored; created if it does not exist");
-DAYBOOK_FLAG(bool, must_exist, "Data", false, "refuse to start if the data directory holds no data");
+DAYBOOK_FLAG(std::string, data_dir, "Data", "", "where events and read models are stored; see --init");
+DAYBOOK_FLAG(bool, must_exist, "Data", false,
+             "refuse a data directory without a store even on loopback, and in a replica, query service or gateway");
+DAYBOOK_FLAG(bool, init, "Instead of serving", false,
+             "create an empty log in data_dir, or with --cluster a new journal; needed once, for a new service");
 DAYBOOK_FLAG(bool, continuous_backup, "Data", false,
              "keep recent commits in memory for `daybook backup --follow`; only for a single instance");
 DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
@@ -61,6 +63,7 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   DAYBOOK_ASSIGN_OR_RETURN(settings.edges, ReadEdgeSettings());
   settings.data_dir = FlagValue(FLAGS_data_dir);
   if (settings.data_dir.empty()) settings.data_dir = service + "-data";
+  settings.init = FlagValue(FLAGS_init);
   settings.must_exist = FlagValue(FLAGS_must_exist);
   settings.continuous_backup = FlagValue(FLAGS_continuous_backup);
   settings.wait_for_data = FlagValue(FLAGS_wait_for_data);

@@ -17,8 +17,10 @@ namespace daybook::app {
 // Thread safety: a value type.
 struct Settings {
   std::string data_dir;
-  bool must_exist = false;     // refuse to start without data
-  bool wait_for_data = false;  // wait if another OS process uses data_dir: see data_wait.h
+  bool init = false;             // create the store instead of serving
+  bool must_exist = false;       // never create a store unasked
+  bool may_start_empty = false;  // create a store wherever there is none; for tests, so it has no flag
+  bool wait_for_data = false;    // wait if another OS process uses data_dir: see data_wait.h
   absl::Duration outcome_retention = absl::Hours(168);
   std::size_t partitions = 1;  // fixed once there is data
   EdgeSettings edges;

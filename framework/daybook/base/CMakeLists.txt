@@ -1,11 +1,12 @@
 daybook_module(base
   HEADERS check.h clock.h config.h hash.h internal/seeded_bugs.h log.h quick_mutexes.h rate_limiter.h reason.h
           rising_clock.h secret_file.h shape.h status.h strings.h tls.h trace.h url.h uuid_source.h embedding.h
+          peer_secret.h
   SOURCES check.cc clock.cc config.cc hash.cc internal/config_file.cc internal/text_file.cc log.cc quick_mutexes.cc
           rate_limiter.cc reason.cc secret_file.cc seeded_bugs.cc shape.cc status.cc strings.cc tls.cc trace.cc
           url.cc uuid_source.cc internal/periodic_task.cc internal/seal.cc internal/trace_context.cc
           embedding.cc proxy_flag.cc internal/certificates.cc internal/credential_status.cc internal/renewed_tls.cc
-          internal/json_doubles.cc internal/parse_retention.cc
+          internal/json_doubles.cc internal/parse_retention.cc peer_secret.cc
   HOT hash.cc
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
          absl::flat_hash_map absl::flat_hash_set absl::hash absl::flags

@@ -48,8 +48,7 @@ absl::StatusOr<std::string> Ask(const GatewayPage& page) {
       http::internal::SendAndWait(*client, {.target = page.path, .headers = headers});
   if (response.ok() &&
       (response->status == http::StatusCode::kUnauthorized || response->status == http::StatusCode::kForbidden)) {
-    return absl::PermissionDeniedError(
-        "the gateway requires an admin role. Set DAYBOOK_TOKEN_FILE to a file with a valid token");
+    return absl::PermissionDeniedError(absl::StrCat("the gateway ", http::ExplainAdminRefusal(*response)));
   }
   if (response.ok()) return std::move(response->body);
   return absl::UnavailableError(absl::StrCat("no gateway responds at ", page.admin_address, " (--admin_address): ",

@@ -186,7 +186,8 @@ absl::Status Instance::Connect(bus::Bus& bus) {
   producer_ = std::make_unique<internal::WatchedProducer>(std::move(producer));
   const auto name_log = [this](v1::LogName& name) { NameLog(name); };
   DAYBOOK_ASSIGN_OR_RETURN(
-      links_, forwarding::CommandLinks::Open({.tls = options_.tls, .clock = &clock_, .name_log = name_log}));
+      links_, forwarding::CommandLinks::Open(
+                  {.tls = options_.tls, .clock = &clock_, .name_log = name_log, .secret = options_.secret}));
   peers_ = std::make_unique<internal::Peers>(
       *links_, options_.session_timeout, [this](absl::Duration time) { producer_->Pause(time); },
       [this] { placer_->Wake(); });
@@ -270,7 +271,8 @@ absl::Status Instance::CheckStoredCopies(std::size_t partitions) {
 absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores) {
   DAYBOOK_ASSIGN_OR_RETURN(owners_, OwnerWatch::Start(*bus_, options_.journal, stores.size()));
   const auto name_log = [terms = terms_](v1::LogName& name) { terms->Name(name); };
-  DAYBOOK_ASSIGN_OR_RETURN(remote_, forwarding::CommandLinks::Open({.tls = options_.tls, .name_log = name_log}));
+  DAYBOOK_ASSIGN_OR_RETURN(
+      remote_, forwarding::CommandLinks::Open({.tls = options_.tls, .name_log = name_log, .secret = options_.secret}));
   std::vector<forwarding::CopyPlace> leaders;
   for (std::uint32_t i = 0; i < stores.size(); ++i) leaders.push_back(PlaceOfOwner(owners_, PartitionId(i)));
   peer_logs_ = std::make_shared<internal::PeerLogs>(
@@ -409,6 +411,7 @@ absl::Status Instance::Serve(const bus::CommandRouter& router) {
   forwarding::CommandServerOptions server;
   server.address = options_.address;
   server.tls = options_.tls;
+  server.secret = options_.secret;
   server.clock = &clock_;
   server.copies = [this] { return Copies(); };
   server.journal = options_.journal;

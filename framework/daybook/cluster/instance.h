@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "daybook/base/peer_secret.h"
 #include "daybook/base/rising_clock.h"
 #include "daybook/base/tls.h"
 #include "daybook/bus/bus.h"
@@ -104,6 +105,8 @@ struct InstanceOptions {
   std::string share_file = {};
   // With `copies`: a partition's replicas go to different zones. Empty: the instance is a zone of its own.
   std::string zone = {};
+  // Authenticates the calls between the instances.
+  PeerSecret secret = {};
 };
 
 // How far the partitions are from having enough sound replicas.

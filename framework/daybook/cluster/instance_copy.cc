@@ -106,8 +106,8 @@ absl::Status CopyFrom(const std::string& address, const std::vector<std::uint64_
     if (options.on_progress) options.on_progress(received, total);
     return absl::OkStatus();
   };
-  DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t bytes,
-                           internal::CopyFiles({address, options.journal, options.tls, terms}, folder, on_progress));
+  const forwarding::FolderCopyOptions request = {address, options.journal, options.tls, terms, {}, options.secret};
+  DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t bytes, internal::CopyFiles(request, folder, on_progress));
   if (options.verify) DAYBOOK_RETURN_IF_ERROR(options.verify(folder));
   DAYBOOK_RETURN_IF_ERROR(SyncDisk(folder));
   if (!options.old_data_to.empty()) DAYBOOK_RETURN_IF_ERROR(MoveOldData(data_dir, options.old_data_to));

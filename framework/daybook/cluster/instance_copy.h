@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "daybook/base/peer_secret.h"
 #include "daybook/base/tls.h"
 #include "daybook/bus/bus.h"
 
@@ -25,6 +26,7 @@ struct InstanceCopyOptions {
   std::function<void(std::uint64_t bytes, std::uint64_t total_bytes)> on_progress = {};
   // Checks the folder that has arrived. After an error, the next instance is asked. May be empty.
   std::function<absl::Status(const std::string& folder)> verify = {};
+  PeerSecret secret = {};  // of the instances
 };
 
 // Fills the data directory of a new instance with the logs and read models of another one, so that it need not read the

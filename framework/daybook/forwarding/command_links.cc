@@ -17,6 +17,7 @@
 #include "daybook/forwarding/internal/channel.h"
 #include "daybook/forwarding/internal/log_name.h"
 #include "daybook/forwarding/internal/protocol.h"
+#include "daybook/forwarding/internal/secret_check.h"
 #include "daybook/forwarding/internal/wire.h"
 #include "daybook/grpc/status.h"
 #include "daybook/v1/forwarding.grpc.pb.h"
@@ -41,16 +42,18 @@ void SetTimeout(absl::Duration timeout, ::grpc::ClientContext& context) {
   context.set_deadline(absl::ToChronoTime(ToAbslTime(Clock::System().Now()) + timeout));
 }
 
-void NameLog(const CommandLinksOptions& options, ::grpc::ClientContext& context) {
+void Introduce(const CommandLinksOptions& options, ::grpc::ClientContext& context) {
+  SendSecret(options.secret, context);
   if (!options.name_log) return;
   v1::LogName name;
   options.name_log(name);
-  forwarding::NameLog(name, context);
+  NameLog(name, context);
 }
 
 // Returns the error for the commands of a call that has ended.
 absl::Status ErrorOfEnded(const std::string& address, const ::grpc::Status& ended) {
-  const absl::Status status = rpc::FromGrpc(ended);
+  absl::Status status = rpc::FromGrpc(ended);
+  if (ReasonOf(status) == "PEER_REFUSED") return status;
   if (ReasonOf(status) != "WRONG_CLUSTER") return Broken(address, ended.error_message());
   // The server has read no command, so they can wait for the real leader.
   return WithReason(absl::UnavailableError(absl::StrCat(address, ": ", status.message())), "NOT_OWNER");
@@ -61,7 +64,7 @@ class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1:
  public:
   Stream(Stub& stub, std::string address, const CommandLinksOptions& options)
       : address_(std::move(address)), options_(options) {
-    NameLog(options, context_);
+    Introduce(options, context_);
     stub.async()->Execute(&context_, this);
     AddHold();  // for writes that begin outside a reaction
     StartRead(&answers_);
@@ -166,7 +169,7 @@ class FetchCall final : public PendingFetch, private ::grpc::ClientUnaryReactor 
  public:
   FetchCall(Stub& stub, v1::FetchRequest request, absl::Duration timeout, const CommandLinksOptions& options)
       : request_(std::move(request)) {
-    NameLog(options, context_);
+    Introduce(options, context_);
     SetTimeout(timeout, context_);
     stub.async()->Fetch(&context_, &request_, &response_, static_cast<::grpc::ClientUnaryReactor*>(this));
     StartCall();
@@ -247,7 +250,7 @@ class CommandLinks::Link {
   absl::Status Describe(v1::DescribeCopiesRequest request, absl::Duration timeout, v1::Copies& response) {
     request.set_protocol(kProtocol);
     ::grpc::ClientContext context;
-    NameLog(options_, context);
+    Introduce(options_, context);
     SetTimeout(timeout, context);
     DAYBOOK_RETURN_IF_ERROR(ReconnectIfMisdirected(stub()->DescribeCopies(&context, request, &response)));
     LearnProtocol(response, timeout);
@@ -287,7 +290,7 @@ class CommandLinks::Link {
   ::grpc::Status SendRead(const v1::ReadRequest& question, absl::Duration timeout, v1::ReadAnswer& answer) {
     ::grpc::ClientContext context;
     SetTimeout(timeout, context);
-    NameLog(options_, context);
+    Introduce(options_, context);
     return stub()->Read(&context, question, &answer);
   }
 
@@ -311,7 +314,9 @@ class CommandLinks::Link {
   absl::Status ReconnectIfMisdirected(const ::grpc::Status& result) {
     absl::Status status = rpc::FromGrpc(result);
     const std::string reason = ReasonOf(status);
-    if (absl::IsUnimplemented(status) || reason == "WRONG_CLUSTER" || reason == "NOT_OWNER") Reconnect();
+    // Another deployment, which has its own secret, may have inherited the IP address.
+    const bool is_foreign = reason == "WRONG_CLUSTER" || reason == "PEER_REFUSED";
+    if (absl::IsUnimplemented(status) || is_foreign || reason == "NOT_OWNER") Reconnect();
     return status;
   }
 
@@ -393,7 +398,7 @@ absl::StatusOr<std::string> CommandLinks::Ask(const std::string& address, const 
   request.set_body(body);
   ::grpc::ClientContext context;
   SetTimeout(timeout, context);
-  NameLog(options_, context);
+  Introduce(options_, context);
   const std::stop_callback cancel(stop, [&context] { context.TryCancel(); });
   v1::PeerResponse response;
   DAYBOOK_RETURN_IF_ERROR(rpc::FromGrpc(LinkTo(address).stub()->Ask(&context, request, &response)));

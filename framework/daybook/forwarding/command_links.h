@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "daybook/base/peer_secret.h"
 #include "daybook/base/rising_clock.h"
 #include "daybook/base/tls.h"
 #include "daybook/forwarding/copy_state.h"
@@ -41,6 +42,8 @@ struct CommandLinksOptions {
   std::function<std::uint64_t(const std::string& address)> session_of = nullptr;
   // Internal to the framework: names the log that a call is meant for. Called from any thread. May be empty.
   std::function<void(v1::LogName&)> name_log = nullptr;
+  // Is sent with every call. A server that refuses it gives kUnavailable, reason PEER_REFUSED.
+  PeerSecret secret = {};
 };
 
 // A request for stored events. The destructor cancels it. Thread safety: every method from any thread.

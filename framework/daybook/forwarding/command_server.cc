@@ -22,7 +22,9 @@
 #include "daybook/forwarding/internal/folder_service.h"
 #include "daybook/forwarding/internal/log_name.h"
 #include "daybook/forwarding/internal/protocol.h"
+#include "daybook/forwarding/internal/secret_check.h"
 #include "daybook/forwarding/internal/wire.h"
+#include "daybook/grpc/internal/guarded_service.h"
 #include "daybook/grpc/server.h"
 #include "daybook/grpc/status.h"
 #include "daybook/runtime/command_batch.h"
@@ -309,6 +311,7 @@ struct CommandServer::Impl {
         folders(options.journal, options.make_folder, options.make_partition_folder, options.check_log) {}
   Service commands;
   FolderService folders;
+  std::vector<std::unique_ptr<rpc::internal::GuardedService>> guarded;
   std::unique_ptr<rpc::Server> server;
 };
 
@@ -327,9 +330,16 @@ absl::StatusOr<std::unique_ptr<CommandServer>> CommandServer::Start(const Comman
   server.memory_bytes_max = 2 * kRequestBytesMax;
   server.pings_at_most_every = absl::Seconds(1);
   server.reflection = rpc::Reflection::kOff;
-  DAYBOOK_ASSIGN_OR_RETURN(
-      impl->server, rpc::Server::Start(std::move(server), {{v1::Forwarding::service_full_name(), &impl->commands},
-                                                           {v1::Copying::service_full_name(), &impl->folders}}));
+  std::vector<rpc::ServiceEntry> services = {{v1::Forwarding::service_full_name(), &impl->commands},
+                                             {v1::Copying::service_full_name(), &impl->folders}};
+  if (!options.secret.text.empty()) {
+    const rpc::internal::CallGuard guard = RequireSecret(options.secret);
+    for (rpc::ServiceEntry& entry : services) {
+      DAYBOOK_ASSIGN_OR_RETURN(impl->guarded.emplace_back(), rpc::internal::GuardedService::Of(entry, guard));
+      entry = impl->guarded.back()->entry();
+    }
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(impl->server, rpc::Server::Start(std::move(server), std::move(services)));
   return std::unique_ptr<CommandServer>(new CommandServer(std::move(impl)));
 }
 

@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "daybook/base/peer_secret.h"
 #include "daybook/base/rising_clock.h"
 #include "daybook/base/tls.h"
 #include "daybook/bus/command_router.h"
@@ -61,6 +62,8 @@ struct CommandServerOptions {
   MakePartitionFolder make_partition_folder = nullptr;
   // Internal to the framework: responds to CommandLinks::Ask. It may block. May be empty.
   std::function<absl::StatusOr<std::string>(const std::string& subject, const std::string& body)> respond = nullptr;
+  // Every call must have it, if there is one.
+  PeerSecret secret = {};
 };
 
 // Takes commands that other instances pass on (command_links.h), and gives new ones a copy (folder_copy.h).

@@ -10,6 +10,7 @@
 #include "daybook/base/status.h"
 #include "daybook/forwarding/internal/channel.h"
 #include "daybook/forwarding/internal/log_name.h"
+#include "daybook/forwarding/internal/secret_check.h"
 #include "daybook/grpc/status.h"
 #include "daybook/v1/forwarding.grpc.pb.h"
 
@@ -41,6 +42,7 @@ absl::Status CopyFolder(const FolderCopyOptions& options,
   log.set_journal(options.journal);
   log.mutable_terms()->Add(options.terms.begin(), options.terms.end());
   NameLog(log, context);
+  SendSecret(options.secret, context);
   v1::CopyRequest request;
   if (options.partition) {
     request.set_partition(options.partition->value());

@@ -12,6 +12,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "daybook/base/peer_secret.h"
 #include "daybook/base/tls.h"
 #include "daybook/core/strong.h"
 
@@ -32,6 +33,7 @@ struct FolderCopyOptions {
   std::vector<std::uint64_t> terms = {};
   // Copies only this partition's replica. A busy instance then gives kAborted, and one without it kNotFound.
   std::optional<PartitionId> partition = std::nullopt;
+  PeerSecret secret = {};  // as CommandLinksOptions::secret
 };
 
 // The next bytes of a file.

@@ -34,7 +34,12 @@ absl::Status RemoteCopy::Asked::Read(const v1::ReadRequest& question, v1::ReadAn
   sent.set_partition(partition.value());
   absl::Status read = address.empty() ? absl::UnavailableError("its leader is not known")
                                       : links->Read(address, sent, kAnswerTimeout, answer);
-  if (ReasonOf(read) == "PLACEMENT_DIFFERS" || ReasonOf(read) == "PEER_TOO_OLD") return read;
+  const std::string reason = ReasonOf(read);
+  if (reason == "PLACEMENT_DIFFERS" || reason == "PEER_TOO_OLD") return read;
+  if (reason == "PEER_REFUSED") {
+    if (place.is_wrong) place.is_wrong();
+    return read;
+  }
   if (!absl::IsUnavailable(read) && !absl::IsDeadlineExceeded(read) && !absl::IsCancelled(read)) return read;
   if (place.is_wrong) place.is_wrong();
   DAYBOOK_RETURN_IF_ERROR(place.if_silent);

@@ -24,7 +24,7 @@ endif()
 daybook_module(grpc
   HEADERS named_methods.h server.h status.h unary_call.h
   SOURCES host_server.cc named_methods.cc server.cc status.cc unary_call.cc internal/health_descriptor.cc
-          internal/tls_credentials.cc
+          internal/guarded_service.cc internal/tls_credentials.cc
           "$<FILTER:$<TARGET_OBJECTS:daybook_rpc_proto>,EXCLUDE,${google_files}>"
   PUBLIC daybook::base
   PRIVATE daybook::google_rpc gRPC::grpc++ gRPC::grpc++_reflection protobuf::libprotobuf ${abseil_log})

@@ -35,6 +35,9 @@ struct ServiceEntry {
   std::string name;                    // generated: BeneficiaryQueries::service_full_name()
   ::grpc::Service* service;            // not owned; must outlive the Server
   std::size_t response_bytes_max = 0;  // raises ServerOptions::response_bytes_max, for all services of the server
+  // In an App that identifies its callers, every other method refuses unknown callers before it runs.
+  std::vector<std::string> public_methods = {};  // by their short names, such as "GetVersion"
+  bool skips_authentication = false;             // for a service whose methods all admit their callers themselves
 };
 
 enum class Reflection { kOff, kOn };

@@ -1,14 +1,45 @@
 #include "daybook/http/admin_access.h"
 
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/environment.h"
+#include "daybook/base/peer_secret.h"
 #include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 #include "daybook/base/url.h"
 
 namespace daybook::http {
+namespace {
+
+struct SentSecret {
+  absl::Mutex mu;
+  HeaderList headers ABSL_GUARDED_BY(mu);
+};
+
+SentSecret& SecretOfProcess() {
+  static auto* const secret = new SentSecret;
+  return *secret;
+}
+
+HeaderList SecretHeaders() {
+  SentSecret& sent = SecretOfProcess();
+  const absl::MutexLock lock(&sent.mu);
+  return sent.headers;
+}
+
+}  // namespace
+
+void UsePeerSecret(std::string secret) {
+  SentSecret& sent = SecretOfProcess();
+  const absl::MutexLock lock(&sent.mu);
+  sent.headers.clear();
+  if (!secret.empty()) sent.headers.emplace_back(kPeerSecretHeader, std::move(secret));
+}
 
 absl::StatusOr<ClientOptions> AdminClientOptions(const std::string& address, const std::string& ca_file) {
   if (!absl::StrContains(address, "://")) return ClientOptions{.address = address};
@@ -25,11 +56,19 @@ absl::StatusOr<ClientOptions> AdminClientOptions(const std::string& address, con
 absl::StatusOr<HeaderList> AdminHeaders(const std::string& token_file) {
   const std::string file =
       token_file.empty() ? daybook::internal::EnvironmentVariable("DAYBOOK_TOKEN_FILE") : token_file;
-  if (file.empty()) return HeaderList();
+  HeaderList headers = SecretHeaders();
+  if (file.empty()) return headers;
   const absl::StatusOr<std::string> token = ReadSecretFile(file);
   // kNotFound would mean that the service lacks the page.
   if (!token.ok()) return absl::InvalidArgumentError(absl::StrCat("cannot read the token: ", token.status().message()));
-  return HeaderList{{"Authorization", absl::StrCat("Bearer ", absl::StripPrefix(*token, "Bearer "))}};
+  headers.emplace_back("Authorization", absl::StrCat("Bearer ", absl::StripPrefix(*token, "Bearer ")));
+  return headers;
+}
+
+std::string ExplainAdminRefusal(const ClientResponse& response) {
+  if (absl::StrContains(response.body, "peer-secret-required"))
+    return "requires the peer secret. Give both programs the same --peer_secret_file";
+  return "requires a role. Set DAYBOOK_TOKEN_FILE to a readable file with a valid token";
 }
 
 absl::Status ExplainAdminFailure(const std::string& address, const absl::Status& error) {

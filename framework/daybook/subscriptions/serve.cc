@@ -49,8 +49,8 @@ class ServeExtension final : public app::Extension, public app::internal::Serves
     }
     if (!IsEnabled() || options_.roles.empty() || knows_roles_) return absl::OkStatus();
     return absl::InvalidArgumentError(
-        "subscriptions need a role, but the service does not know where callers' roles come from. Set --roles_header. "
-        "For development, --open_access lets every caller do everything");
+        "subscriptions need a role, but the service does not know where callers' roles come from. Set --roles_header, "
+        "or turn authentication on");
   }
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {

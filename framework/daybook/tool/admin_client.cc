@@ -7,8 +7,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "daybook/base/internal/environment.h"
 #include "daybook/base/internal/json_doubles.h"
 #include "daybook/base/internal/wait.h"
+#include "daybook/base/peer_secret.h"
 #include "daybook/base/status.h"
 #include "daybook/http/admin_access.h"
 #include "daybook/http/client.h"
@@ -56,6 +59,7 @@ absl::StatusOr<http::ClientResponse> Send(http::Client& client, const http::Clie
 struct CredentialFiles {
   std::string token;
   std::string ca;
+  absl::Status secret_error;  // only a command that calls a service reports it
 };
 
 CredentialFiles& GivenCredentials() {
@@ -68,7 +72,7 @@ std::string TakeFileOption(const std::string& kind, std::vector<std::string>& ar
   for (auto at = arguments.begin(); at != arguments.end(); ++at) {
     const std::string name = at->substr(0, at->find('='));
     const bool has_value = name != *at;
-    const bool matches = name == absl::StrCat("--", kind, "_file") || name == absl::StrCat("--", kind, "-file");
+    const bool matches = name.starts_with("--") && absl::StrReplaceAll(name.substr(2), {{"-", "_"}}) == kind + "_file";
     if (!matches || (!has_value && at + 1 == arguments.end())) continue;
     std::string file = has_value ? at->substr(name.size() + 1) : at[1];
     arguments.erase(at, at + (has_value ? 1 : 2));
@@ -77,10 +81,20 @@ std::string TakeFileOption(const std::string& kind, std::vector<std::string>& ar
   return "";
 }
 
+absl::Status UseSecretIn(std::string file) {
+  if (file.empty()) file = daybook::internal::EnvironmentVariable("DAYBOOK_PEER_SECRET_FILE");
+  const absl::StatusOr<PeerSecret> secret = file.empty() ? PeerSecret() : PeerSecret::Read(file);
+  http::UsePeerSecret(secret.ok() ? secret->text : "");
+  if (secret.ok()) return absl::OkStatus();
+  // kNotFound would mean that the service lacks the page.
+  return absl::InvalidArgumentError(absl::StrCat("cannot read the peer secret: ", secret.status().message()));
+}
+
 }  // namespace
 
 void TakeCredentialOptions(std::vector<std::string>& arguments) {
-  GivenCredentials() = {TakeFileOption("token", arguments), TakeFileOption("ca", arguments)};
+  GivenCredentials() = {TakeFileOption("token", arguments), TakeFileOption("ca", arguments),
+                        UseSecretIn(TakeFileOption("peer_secret", arguments))};
 }
 
 bool IsAdminAddress(const std::string& name) {
@@ -103,6 +117,7 @@ absl::StatusOr<boost::json::value> AskAdminForJson(const std::string& address, h
 
 absl::StatusOr<std::string> AskAdmin(const std::string& address, http::Method method, const std::string& target,
                                      absl::Duration timeout, std::string body) {
+  DAYBOOK_RETURN_IF_ERROR(GivenCredentials().secret_error);
   DAYBOOK_ASSIGN_OR_RETURN(http::ClientOptions options, http::AdminClientOptions(address, GivenCredentials().ca));
   options.request_timeout = timeout;
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<http::Client> client, http::Client::Start(std::move(options)));

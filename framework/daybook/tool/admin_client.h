@@ -31,8 +31,8 @@ absl::StatusOr<boost::json::value> AskAdminForJson(const std::string& address, h
                                                    const std::string& target, absl::Duration timeout = absl::Minutes(1),
                                                    std::string body = "");
 
-// Removes --token_file and --ca_file from the arguments. All later requests use these files. Call it before other
-// threads send requests.
+// Removes --token_file, --peer_secret_file and --ca_file from the arguments. All later requests use these files. Call
+// it before other threads send requests.
 void TakeCredentialOptions(std::vector<std::string>& arguments);
 
 }  // namespace daybook::tool

@@ -26,6 +26,7 @@ void PrintHelp(std::span<const Subcommand> subcommands, std::ostream& out) {
     out << "  " << one.name << std::string(width - one.name.size() + 2, ' ') << one.about << "\n";
   }
   out << "\ndaybook --version prints the version.\n"
+         "For a service on another machine, add --peer_secret_file=FILE, or set DAYBOOK_PEER_SECRET_FILE.\n"
          "If the admin address requires roles, add --token_file=FILE to a command, or set DAYBOOK_TOKEN_FILE.\n"
          "If it uses TLS, write it as https://HOST:PORT. --ca_file=FILE or DAYBOOK_CA_FILE names a private CA.\n";
 }

@@ -12,6 +12,7 @@
 #include "daybook/auth/oidc.h"
 #include "daybook/base/log.h"
 #include "daybook/erasure/sweep.h"
+#include "daybook/grpc/named_methods.h"
 #include "daybook/projection/states.h"
 #include "daybook/subscriptions/listen.h"
 #include "daybook/subscriptions/serve.h"
@@ -95,8 +96,13 @@ struct RouteLog final : daybook::app::Extension {
       for (int i = 0; i < service->method_count(); ++i)
         LogRoute("grpc", "POST", absl::StrCat("/", entry.name, "/", service->method(i)->name()));
     }
+    services.push_back(careless.entry());
+    services.back().public_methods = {"Greet"};
     return absl::OkStatus();
   }
+
+  static void Respond(const std::string& /*request*/, daybook::rpc::BytesCall call) { call.Respond(""); }
+  daybook::rpc::NamedMethods careless{"school.v1.Careless", {{"Find", Respond}, {"Greet", Respond}}};
 };
 
 daybook::App MakeService() {

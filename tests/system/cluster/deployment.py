@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import json
 import pathlib
+import secrets
 import signal
 import tempfile
 from collections.abc import Iterator
@@ -69,6 +70,8 @@ class Deployment:
         self.brokers = Cluster(directory / "kafka", session_ms=4000)
         cleanup.callback(self.brokers.end)
         self.bootstrap = self._start_brokers(self.to_brokers.address(here))
+        self.secret = directory / "peer-secret"
+        self.secret.write_text(secrets.token_hex(32), "ascii")
         self.journal = ""
         self.instances: list[Instance] = []
 
@@ -76,7 +79,7 @@ class Deployment:
     def cluster(self, journal: str, session_seconds: int) -> Iterator[None]:
         """Runs new instances on a new journal, and prints their logs after a failure."""
         flags = (f"--cluster={journal}", f"--cluster_session_timeout={session_seconds}s",
-                 f"--kafka_brokers={self.bootstrap}")
+                 f"--kafka_brokers={self.bootstrap}", f"--peer_secret_file={self.secret}")
         self.journal = journal
         with contextlib.ExitStack() as running:
             data = pathlib.Path(running.enter_context(tempfile.TemporaryDirectory(dir=self.directory)))

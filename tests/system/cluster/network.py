@@ -22,6 +22,7 @@ from collections.abc import Iterator, Sequence
 
 CLONE_NEWUSER = 0x10000000
 CLONE_NEWNET = 0x40000000
+OUTSIDE = "198.51.100.1"  # see isolate_with_outside_address
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -76,6 +77,12 @@ def isolate() -> Machine:
     here = Machine(1)
     _check(_libc.setns(here.namespace, CLONE_NEWNET))
     return here
+
+
+def isolate_with_outside_address() -> None:
+    """Like isolate. A server takes connections to OUTSIDE for those of another machine."""
+    isolate()
+    _ip(f"address add {OUTSIDE}/32 dev lo")
 
 
 class Network:

@@ -1,7 +1,9 @@
-"""A rolling upgrade of three `accounts` instances from the previous release fails no request, and loses nothing.
+"""A rolling upgrade of an `accounts` cluster from the previous release fails no request, and loses nothing.
 
-The load balancer and the rollout know only the readiness probe. Callers never retry. Each mix of old and new
-instances serves writes, with full replicas and with --copies=2.
+Three instances and a query service call each other beyond loopback, in a network namespace, without TLS. So they roll
+twice to introduce the peer secret, with which they are backed up afterwards. The load balancer and the rollout know
+only the readiness probe. Callers never retry. Each mix of old and new processes serves writes, with full replicas and
+with --copies=2.
 """
 
 import argparse
@@ -10,6 +12,7 @@ import contextlib
 import json
 import pathlib
 import random
+import secrets
 import sys
 import tempfile
 import threading
@@ -19,32 +22,38 @@ from examples.accounts.demo.partner import Partner
 from stack import process, web
 from stack.base import HOST, free_ports, say
 from stack.kafka import Broker
-from tests.system.service import wait_for
+from tests.system.cluster.network import OUTSIDE, isolate_with_outside_address
+from tests.system.service import run_program, wait_for
 
 PROGRAM = "examples/accounts/accounts"
-EDGES = ("http", "grpc", "admin", "cluster")
+TOOL = "framework/daybook/tool/daybook"
+HOSTS = {"http": HOST, "grpc": HOST, "admin": "0.0.0.0", "cluster": OUTSIDE, "writes": OUTSIDE}
 PARTITIONS = 6
 CALLERS = 4
 
 
 class Instance:
     def __init__(self, directory: pathlib.Path, ports: list[int], flags: list[str]) -> None:
-        self.addresses = {edge: f"{HOST}:{port}" for edge, port in zip(EDGES, ports, strict=True)}
+        self.is_query_service = "--queries_only" in flags
+        edges = list(HOSTS)[:3] if self.is_query_service else list(HOSTS)
+        self.ports = {edge: ports.pop() for edge in edges}
         self.flags = [f"--data_dir={directory}", *flags]
-        self.flags += [f"--{edge}_address={address}" for edge, address in self.addresses.items()]
+        self.flags += [f"--{edge}_address={HOSTS[edge]}:{port}" for edge, port in self.ports.items()]
         self.log = directory.with_suffix(".log")
         self.is_routed = False
 
-    def start(self, build: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
+    def start(self, build: pathlib.Path, cleanup: contextlib.ExitStack, *more: str) -> None:
         self.name = f"{self.log.stem} of {build}"
-        self.child = process.start([build / PROGRAM, *self.flags], self.log, attached=True)
+        self.child = process.start([build / PROGRAM, *self.flags, *more], self.log, attached=True)
         cleanup.callback(self.child.wait)
         cleanup.callback(self.child.kill)
 
     def url(self, path: str, edge: str = "http") -> str:
-        return f"http://{self.addresses[edge]}{path}"
+        return f"http://{HOST}:{self.ports[edge]}{path}"
 
     def is_settled(self) -> bool:
+        if self.is_query_service:
+            return self.is_routed
         response = web.ask(self.url("/cluster", "admin"))
         if response.status != 200 or not self.is_routed:
             return False
@@ -113,13 +122,19 @@ def upgrade(instances: list[Instance], options: argparse.Namespace, cleanup: con
     traffic.wait_until_settled()
     tasks += [pool.submit(traffic.call) for _ in range(CALLERS)]
     traffic.wait_for_writes()
-    for one in random.Random(options.seed).sample(instances, len(instances)):
-        say(f"upgrading {one.name}")
-        one.child.terminate()
-        assert one.child.wait(60) == 0, "the instance stops cleanly"
-        one.start(options.build, cleanup)
-        wait_for(lambda one=one: one.is_routed, f"{one.name} passes the probe")
-        traffic.wait_for_writes()
+    secret = instances[0].log.with_name("peer-secret")
+    secret.write_text(secrets.token_hex(32) + "\n", "ascii")
+    order = random.Random(options.seed)
+    for more in (["--accept_peers_without_secret"], []):
+        for one in order.sample(instances, len(instances)):
+            say(f"restarting {one.name} with the secret {more}")
+            one.child.terminate()
+            assert one.child.wait(60) == 0, "the instance stops cleanly"
+            wait_for(lambda one=one: not one.is_routed, f"{one.name} fails the probe")
+            retention = [] if one.is_query_service else ["--cluster_retention=forever"]
+            one.start(options.build, cleanup, f"--peer_secret_file={secret}", *retention, *more)
+            wait_for(lambda one=one: one.is_routed, f"{one.name} passes the probe")
+            traffic.wait_for_writes()
     traffic.wait_until_settled()
     traffic.wait_for_writes()
     traffic.done.set()
@@ -128,6 +143,11 @@ def upgrade(instances: list[Instance], options: argparse.Namespace, cleanup: con
     assert not traffic.failures, f"{len(traffic.failures)} requests failed"
     wait_for(lambda: all(one.validated_holders() == sorted(traffic.acknowledged) for one in instances),
              "every instance lists each account once, and its saga has finished")
+    backups = instances[0].log.with_suffix(".backups")
+    backup = [options.build / TOOL, "backup", f"{OUTSIDE}:{instances[0].ports['admin']}", backups]
+    run_program(*backup, code=1)
+    run_program(*backup, f"--peer_secret_file={secret}")
+    run_program(options.build / TOOL, "verify", max(backups.glob("*Z")))
     say(f"{3 * len(traffic.acknowledged)} requests succeeded, and nothing is lost")
 
 
@@ -141,17 +161,21 @@ def main() -> int:
         if not (build / PROGRAM).exists():
             parser.error(f"{build / PROGRAM} is missing: build the target accounts there")
     code = 0
+    isolate_with_outside_address()
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as shared:
         broker, partner = Broker(pathlib.Path(folder, "kafka")), Partner()
         shared.callback(broker.remove)
         shared.callback(partner.close)
-        flags = [f"--kafka_brokers={broker.start().bootstrap}", "--cluster_replication=1", "--shutdown_delay=3s",
-                 f"--cluster_partitions={PARTITIONS}", "--open_access", f"--validator_url={partner.url}",
-                 f"--bank_url={partner.url}"]
+        common = ["--shutdown_delay=3s", "--open_access", f"--validator_url={partner.url}", f"--bank_url={partner.url}"]
+        cluster = [f"--kafka_brokers={broker.start().bootstrap}", "--cluster_replication=1",
+                   f"--cluster_partitions={PARTITIONS}"]
         for name, more in {"full": [], "copies": ["--copies=2"]}.items():
-            ports = free_ports(3 * len(EDGES))
-            instances = [Instance(pathlib.Path(folder, f"{name}-{n}"), ports[n::3],
-                                  [*flags, *more, f"--cluster={name}.journal"]) for n in range(3)]
+            ports = free_ports(4 * len(HOSTS))
+            flags = [*common, *cluster, *more, f"--cluster={name}.journal"]
+            instances = [Instance(pathlib.Path(folder, f"{name}-{n}"), ports, flags) for n in range(3)]
+            writes = ",".join(f"{OUTSIDE}:{one.ports['writes']}" for one in instances)
+            flags = [*common, "--queries_only", "--events_from=command_side", f"--writes_address={writes}"]
+            instances.append(Instance(pathlib.Path(folder, f"{name}-query"), ports, flags))
             try:
                 with contextlib.ExitStack() as cleanup:
                     upgrade(instances, options, cleanup)

@@ -8,6 +8,7 @@ from collections.abc import Callable
 
 from stack.base import Problem
 from tests.system.random import final
+from tests.system.random.access_mistakes import AccessMistakes
 from tests.system.random.backups import FORGOTTEN_VERSION, Backups
 from tests.system.random.continuous_backup import ContinuousBackup
 from tests.system.random.deployment import tool_problem
@@ -15,7 +16,15 @@ from tests.system.random.file_mistakes import FileMistakes
 from tests.system.random.kafka_mistakes import KafkaMistakes
 from tests.system.random.liveness import CANARIES, Liveness
 from tests.system.random.node import DAMAGE, PROGRAM, Node, second_build
-from tests.system.random.plan import KAFKA_MISTAKES, MISTAKES, RELEASES, REPOSITORY_RESTORES, WRONG_FILES, Round
+from tests.system.random.plan import (
+    ACCESS_MISTAKES,
+    KAFKA_MISTAKES,
+    MISTAKES,
+    RELEASES,
+    REPOSITORY_RESTORES,
+    WRONG_FILES,
+    Round,
+)
 from tests.system.random.report import DETECTION_S, PROGRESS_S, SESSION_S, Abort
 from tests.system.random.servers import DATABASE
 from tests.system.random.workload import VICTIM
@@ -42,6 +51,8 @@ class Operator:
         elif action in WRONG_FILES:
             source, place = action.split("_")
             self._files.replace(source, place, target)
+        elif action in ACCESS_MISTAKES:
+            getattr(AccessMistakes(self.deployment), action)(target)
         elif action in MISTAKES:
             getattr(self._kafka if action in KAFKA_MISTAKES else self._files, action)(target)
         else:

@@ -3,6 +3,7 @@
 import contextlib
 import pathlib
 import random
+import secrets
 import shutil
 import subprocess
 import uuid
@@ -50,7 +51,7 @@ class Deployment(contextlib.ExitStack):
         self.journal = new_journal()
         self.fold = 1
         self._has_deleted_events = False
-        self.erasure_register = folder / "erasures"
+        self.erasure_register = folder / "erasures" if plan.has("second_register") else None
         self.partner = Partner(self.history, report)
         self.callback(self.partner.close)
         self._ports = servers.free_ports(45)
@@ -96,6 +97,8 @@ class Deployment(contextlib.ExitStack):
                 for number, nodes in self.holders().items()}
 
     def start(self) -> None:
+        if self.plan.has("peer_secret"):
+            (self.folder / "peer-secret").write_text(secrets.token_hex(32) + "\n", "ascii")
         if self.plan.has("postgres"):
             self.servers.replace_database()
         if self.plan.has("kafka"):
@@ -131,7 +134,7 @@ class Deployment(contextlib.ExitStack):
         features = set(self.instances[0].environment["RANDOM_FEATURES"].split()) - {"postgres", "listener"}
         other.environment["RANDOM_FEATURES"] = " ".join(features)
         other.flags |= self._common_flags() | {"partitions": self.partitions, "postgres_url": None,
-                                               "erasure_register": self.folder / "other-erasures"} | flags
+                                               "erasure_register": None} | flags
         other.start()
         yield other
         with other.stopped():
@@ -148,13 +151,15 @@ class Deployment(contextlib.ExitStack):
     def _common_flags(self) -> dict[str, object]:
         flags: dict[str, object] = {"partner_url": f"http://{HOST}:{self.partner.server_port}",
                                     "partner_timeout": f"{SESSION_S}s",
-                                    "erasure_sweep": "3s" if self.plan.has("frequent_sweeps") else "24h",
+                                    "erasure_sweep": "3s" if self.plan.has("frequent_sweeps") else None,
                                     "erasure_register": self.erasure_register}
         if self.plan.has("tokens"):
             (self.folder / "token").write_text(self.servers.tokens["staff"], "ascii")
             flags |= {"oidc_issuer": ISSUER, "oidc_audience": "bank", "oidc_keys_file": self.servers.keys_file}
         else:
             flags |= {"read_clients_header": "x-read", "write_clients_header": "x-write", "roles_header": "x-roles"}
+        if self.plan.has("peer_secret"):
+            flags["peer_secret_file"] = self.folder / "peer-secret"
         if self.plan.has("short_fetch_queue"):  # a reader that catches up pauses, and then checks its topic
             flags["kafka_properties"] = "consumer.queued.min.messages=50"
         if self.plan.has("postgres"):
@@ -171,11 +176,12 @@ class Deployment(contextlib.ExitStack):
         if has("kafka"):
             flags["kafka_brokers"] = self.servers.kafka.bootstrap
         if has("topics"):
-            flags |= {"publish_events": "true", "consume_commands": "true"}
+            flags |= {"publish_events": "true", "consume_commands": "true", "events_retention": "forever",
+                      "dead_letter_retention": "21d"}
         if has("replicated"):
             flags |= {"cluster": self.journal, "cluster_address": node.address("cluster"),
                       "cluster_replication": self.servers.brokers, "cluster_session_timeout": f"{SESSION_S}s",
-                      "cluster_retention": "21d" if has("retention") else None}
+                      "cluster_retention": "21d" if has("retention") else "forever"}
         if has("copies"):
             flags |= {"copies": 2, "copies_move_after": f"{2 * SESSION_S}s" if has("quick_moves") else None}
         if has("zones"):

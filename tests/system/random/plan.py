@@ -17,10 +17,12 @@ FEATURES = {
     "retention": "replicated", "query_service": "replicated", "quick_moves": "copies", "four_instances": "copies",
     "zones": "copies", "protect": "rules", "pinned": "partitions", "continuous_backup": "single",
     "timed_erasure": "outbox", "topic_listener": "listener_and_topics", "short_fetch_queue": "kafka",
+    "peer_secret": "peers", "second_register": "erasure",
 }
 FEATURE_SHARES = {"topics": 0.25, "stored_timers": 0.15, "query_service": 0.25, "four_instances": 0.3,
                   "heavy_load": 0.2, "frequent_sweeps": 0.35, "zones": 0.3, "pinned": 0.4,
-                  "continuous_backup": 0.4, "timed_erasure": 0.4, "short_fetch_queue": 0.3}
+                  "continuous_backup": 0.4, "timed_erasure": 0.4, "short_fetch_queue": 0.3, "peer_secret": 0.7,
+                  "second_register": 0.2}
 FAULTS = {
     "kill": "", "crash_loop": "", "freeze": "", "full_disk": "", "hanging_disk": "", "failing_sync": "",
     "cut_peers": "peers", "cut_kafka": "kafka", "cut_postgres": "postgres", "cut_everything": "peers",
@@ -42,7 +44,8 @@ KAFKA_MISTAKES = {
     "share_topics": "single_publisher", "delete_topic": "single_publisher", "expire_topic": "single_publisher",
     "delete_journal": "replicated", "empty_journal": "replicated",
 }
-MISTAKES = WRONG_FILES | KAFKA_MISTAKES | {
+ACCESS_MISTAKES = {"expose_port": "", "wrong_secret": "peer_secret"}
+MISTAKES = WRONG_FILES | KAFKA_MISTAKES | ACCESS_MISTAKES | {
     "omit_flag": "", "change_partitions": "single", "start_on_backup": "", "share_backups": "",
     "lose_history_file": "single",
 }

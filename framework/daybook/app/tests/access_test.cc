@@ -11,17 +11,21 @@
 
 #include "daybook/app/internal/api/access_checks.h"
 #include "daybook/app/pipeline.h"
+#include "daybook/app/ports.h"
 #include "daybook/app/tests/owned_accounts.h"
 #include "daybook/base/reason.h"
+#include "daybook/grpc/named_methods.h"
 #include "daybook/projection/states.h"
 #include "daybook/v1/operations.pb.h"
 
 namespace daybook::app::owned {
 namespace {
 
+using ::testing::AllOf;
 using ::testing::ElementsAre;
+using ::testing::EndsWith;
 using ::testing::HasSubstr;
-using ::testing::IsEmpty;
+using ::testing::Not;
 
 struct Plan {
   static constexpr std::string_view kCategory = "plan";
@@ -176,15 +180,14 @@ TEST_F(AccessTest, RolesAndClientsMayHaveTheNamesThatIdentityProvidersIssue) {
 
 TEST_F(AccessTest, AServiceWithRulesStartsOnlyWithTheirHeadersOrWithOpenAccess) {
   settings_.edges.admission.roles_header = "";
-  EXPECT_THAT(Refusal(RestrictedApp()), HasSubstr("Set --roles_header."));
+  EXPECT_THAT(Refusal(RestrictedApp()), EndsWith("Set --roles_header"));
   settings_.edges.open_access = true;
   EXPECT_THAT(Refusal(RestrictedApp()), HasSubstr("--open_access contradicts"));
   settings_.edges.admission = {};
   Start(RestrictedApp());
   EXPECT_EQ(Get("/accounts", {}).status, 200);
   settings_.edges.open_access = false;
-  EXPECT_THAT(Refusal(BasicApp().OwnedBy("tenant")),
-              HasSubstr("Set --read_clients_header and --write_clients_header."));
+  EXPECT_THAT(Refusal(BasicApp().OwnedBy("tenant")), EndsWith("Set --read_clients_header and --write_clients_header"));
   EXPECT_EQ(Refusal(BasicApp()), "OK");
 }
 
@@ -248,17 +251,86 @@ TEST_F(AccessTest, OpenApiDescribesTheHeaders) {
   EXPECT_EQ(paths.at("/operations/{operation_id}").at("get").at("parameters").at(1).at("name"), "Consistency-Token");
 }
 
-TEST(OpenAddressesTest, OnlyUnrestrictedAddressesBeyondLoopbackAreOpen) {
-  const App app = BasicApp();
+TEST(PortsTest, OnlyLoopbackNeedsNoDecision) {
+  for (const char* const address :
+       {"", "127.0.0.1:80", "127.8.0.1:0", "localhost:80", "[::1]:80", "[::ffff:127.0.0.1]:80"})
+    EXPECT_FALSE(IsBeyondLoopback(address)) << address;
+  for (const char* const address : {"0.0.0.0:80", "[::]:80", ":80", "0:80", "192.0.2.1:80", "orders:80",
+                                    "127.example.org:80", "localhost.example.org:80", "[::ffff:0.0.0.0]:80"})
+    EXPECT_TRUE(IsBeyondLoopback(address)) << address;
+}
+
+TEST(PortsTest, TheApiBeyondLoopbackNeedsTokensOrAProxyOrOpenAccess) {
+  const auto check = [](const App& app, const EdgeSettings& edges) {
+    return internal::CheckPorts(app.parts(), {}, edges).ToString();
+  };
   EdgeSettings edges;
-  edges.http_address = "0.0.0.0:8080";
-  edges.grpc_address = "[::1]:9090";
-  EXPECT_THAT(internal::OpenAddresses(app.parts(), edges), ElementsAre("0.0.0.0:8080"));
-  edges.admission.roles_header = "x-roles";
-  EXPECT_THAT(internal::OpenAddresses(app.parts(), edges), ElementsAre("0.0.0.0:8080"));
-  EXPECT_THAT(internal::OpenAddresses(RestrictedApp().parts(), edges), IsEmpty());
-  edges.admission.read_clients_header = "x-read";
-  EXPECT_THAT(internal::OpenAddresses(app.parts(), edges), IsEmpty());
+  edges.http_address = "127.0.0.1:8080";
+  EXPECT_EQ(check(BasicApp(), edges), "OK");
+  edges.grpc_address = "0.0.0.0:9090";
+  EXPECT_THAT(check(BasicApp(), edges), AllOf(HasSubstr("--grpc_address=0.0.0.0:9090"), HasSubstr("--open_access")));
+  const auto keeps_rules = AllOf(HasSubstr("--behind_proxy"), Not(HasSubstr("--open_access")));
+  EXPECT_THAT(check(RestrictedApp(), edges), keeps_rules);
+  edges.admission.roles_header = "x-roles";  // every caller can send it
+  EXPECT_THAT(check(BasicApp(), edges), keeps_rules);
+  edges.behind_proxy = true;
+  EXPECT_EQ(check(RestrictedApp(), edges), "OK");
+  edges.open_access = true;
+  EXPECT_THAT(check(BasicApp(), edges), HasSubstr("contradicts"));
+  edges.behind_proxy = false;
+  EXPECT_EQ(check(BasicApp(), edges), "OK");
+  edges.open_access = false;
+  edges.admission.authentication.emplace();
+  EXPECT_EQ(check(RestrictedApp(), edges), "OK");
+}
+
+TEST(PortsTest, APortBetweenInstancesBeyondLoopbackNeedsMutualTlsOrTheSecret) {
+  EdgeSettings edges;
+  edges.open_access = true;  // it concerns only the API
+  EXPECT_TRUE(ProtectPeerPort(edges, "writes", "127.0.0.1:1", std::nullopt).ok());
+  EXPECT_THAT(ProtectPeerPort(edges, "writes", "0.0.0.0:1", std::nullopt).status().ToString(),
+              AllOf(HasSubstr("--writes_address=0.0.0.0:1"), HasSubstr("--peer_secret_file")));
+  EXPECT_FALSE(ProtectPeerPort(edges, "writes", "0.0.0.0:1", TlsFiles{"certificate", "key", ""}).ok());
+  edges.peer_secret.text = "secret";
+  for (const char* const address : {"0.0.0.0:1", "127.0.0.1:1"})
+    EXPECT_EQ(ProtectPeerPort(edges, "writes", address, std::nullopt).value().text, "secret");
+  // A cluster with certificates can get a secret for its backups in one rolling restart.
+  EXPECT_EQ(ProtectPeerPort(edges, "writes", "0.0.0.0:1", TlsFiles{"certificate", "key", "ca"}).value().text, "");
+}
+
+// Nothing here admits its callers.
+struct Careless final : Extension {
+  absl::Status Serve(const ApiContext& /*context*/, http::Router& router,
+                     std::vector<rpc::ServiceEntry>& services) override {
+    const auto page = [](const http::Request&) { return http::Response(http::StatusCode::kOk); };
+    router.Add(Method::kGet, "/careless", http::Answering(page));
+    router.Add(Method::kGet, "/public", http::Answering(page), {.skips_authentication = true});
+    services.push_back(methods.entry());
+    services.back().public_methods = {public_method};
+    return absl::OkStatus();
+  }
+
+  static void Respond(const std::string& /*request*/, rpc::BytesCall call) { call.Respond(""); }
+  rpc::NamedMethods methods{"test.Careless", {{"Find", Respond}, {"Version", Respond}}};
+  std::string public_method = "Version";
+};
+
+TEST_F(AccessTest, OnlyPublicRoutesAndMethodsServeUnknownCallers) {
+  App app = RestrictedApp();
+  Start(app.With(std::make_unique<Careless>()));
+  EXPECT_EQ(Get("/careless", {}).status, 401);
+  EXPECT_EQ(Get("/careless", As("acme")).status, 200);
+  EXPECT_EQ(Get("/public", {}).status, 200);
+  google::protobuf::Empty nothing;
+  EXPECT_EQ(ReasonOf(Call("/test.Careless/Find", google::protobuf::Empty(), nothing, {})), "IDENTITY_REQUIRED");
+  EXPECT_TRUE(Call("/test.Careless/Find", google::protobuf::Empty(), nothing, As("acme")).ok());
+  EXPECT_TRUE(Call("/test.Careless/Version", google::protobuf::Empty(), nothing, {}).ok());
+}
+
+TEST_F(AccessTest, APublicMethodMustExist) {
+  auto careless = std::make_unique<Careless>();
+  careless->public_method = "Verison";
+  EXPECT_THAT(Refusal(RestrictedApp().With(std::move(careless))), HasSubstr(R"(has no method "Verison")"));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "daybook/base/config.h"
 #include "daybook/base/internal/text_file.h"
+#include "daybook/base/peer_secret.h"
 #include "daybook/base/secret_file.h"
 #include "daybook/base/tls.h"
 #include "daybook/testing/temporary_directory.h"
@@ -184,6 +185,31 @@ TEST(ReplaceFileTest, ReplacesTheWholeFileOrNothing) {
   std::filesystem::create_directory(path + ".new");
   EXPECT_THAT(internal::ReplaceFile(path, "third").ToString(), HasSubstr(path + " cannot be written"));
   EXPECT_EQ(internal::ReadTextFile(path).value(), "second");
+}
+
+TEST_F(TextFilesTest, APeerSecretIsTheSameHoweverItWasSaved) {
+  const std::string text = "0123456789abcdef/0123456789abcde+";
+  std::vector<std::string> forms = SavedForms(text + "\n");
+  forms.insert(forms.end(), {text, text + "\n", text + "\r\n", " " + text + " \n\n", "\"" + text + " \"\n"});
+  for (const std::string& saved : forms) {
+    const PeerSecret secret = PeerSecret::Read(File(saved)).value();
+    EXPECT_EQ(secret.Compare({text}), PeerSecret::Match::kRight);
+    EXPECT_EQ(secret.Compare({}), PeerSecret::Match::kMissing);
+    EXPECT_EQ(secret.Compare({text + "x"}), PeerSecret::Match::kWrong);
+    EXPECT_EQ(secret.Compare({text.substr(1)}), PeerSecret::Match::kWrong);
+    EXPECT_EQ(secret.Compare({text, "other"}), PeerSecret::Match::kWrong);
+  }
+  EXPECT_EQ(PeerSecret().Compare({std::string_view()}), PeerSecret::Match::kWrong);
+}
+
+TEST_F(TextFilesTest, AnUnusablePeerSecretIsRefusedWithoutShowingIt) {
+  const std::string part(31, 'q');
+  for (const std::string& saved : {std::string(), std::string("\r\n"), part + "\r\n", part + "\n" + part,
+                                   part + "\u00E9", part + "\tq", std::string(4097, 'q')}) {
+    const absl::Status refusal = PeerSecret::Read(File(saved)).status();
+    EXPECT_TRUE(absl::IsInvalidArgument(refusal)) << saved;
+    EXPECT_THAT(refusal.ToString(), AllOf(HasSubstr(path_), Not(HasSubstr(part))));
+  }
 }
 
 }  // namespace

@@ -18,7 +18,10 @@ namespace {
 // A peer that has not read the journal's first term yet also refuses calls, for a moment.
 constexpr std::uint64_t kRefusalsBeforeWarning = 4;
 
-bool IsTooOld(const absl::Status& status) { return ReasonOf(status) == "PEER_TOO_OLD"; }
+bool IsPeerRefusal(const absl::Status& status) {
+  const std::string reason = ReasonOf(status);
+  return reason == "PEER_TOO_OLD" || reason == "PEER_REFUSED";
+}
 
 }  // namespace
 
@@ -110,7 +113,7 @@ void Peers::RequestPause(absl::Duration time) {
 void Peers::Poll(const std::string& address, Peer& peer, const std::stop_token& stop) {
   const std::stop_callback wake(stop, [&peer] { peer.waker.Wake(); });
   std::uint64_t refusals = 0;
-  bool is_too_old = false;
+  bool is_refused = false;
   while (!stop.stop_requested()) {
     v1::PeerReport theirs;
     auto response = links_.ExchangeReports(address, Report(), timeout_, theirs);
@@ -119,7 +122,7 @@ void Peers::Poll(const std::string& address, Peer& peer, const std::stop_token& 
       Log(LogLevel::kWarning, "another cluster responds at an instance's address, and refuses this cluster's calls",
           {{"address", address}, {"error", response.status().ToString()}});
     }
-    if (!std::exchange(is_too_old, IsTooOld(response.status())) && is_too_old) {
+    if (!std::exchange(is_refused, IsPeerRefusal(response.status())) && is_refused) {
       Log(LogLevel::kError, "an instance is refused", {{"address", address}, {"error", response.status().ToString()}});
     }
     {
@@ -164,7 +167,7 @@ absl::Status Peers::CheckProtocols() const {
   absl::Status refusal;
   for (const auto& [address, peer] : peers_) {
     if (peer->state.is_reached()) return absl::OkStatus();
-    if (peer->state.response && IsTooOld(peer->state.response->status()))
+    if (peer->state.response && IsPeerRefusal(peer->state.response->status()))
       refusal.Update(Annotate(peer->state.response->status(), address));
   }
   return refusal;

@@ -57,8 +57,8 @@ class Peers {
   // Responds to a peer's poll.
   void Exchange(const v1::PeerReport& theirs, v1::PeerReport& ours);
   PeerStates states() const;
-  // Returns the refusal of a peer that is too old, unless another peer responds. So an old instance cannot take a
-  // current cluster out of service.
+  // Returns the refusal of a peer that is too old or has another secret, unless another peer responds. So one such
+  // instance cannot take the others out of service.
   absl::Status CheckProtocols() const;
   // Returns whether any peer has reported since the start.
   bool has_met_any() const { return has_met_any_; }

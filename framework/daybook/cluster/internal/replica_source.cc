@@ -89,8 +89,10 @@ absl::Status ReplicaSource::CopyFromAny(PartitionId partition, const std::functi
   if (holders.addresses.empty()) return result;
   if (is_copying_.exchange(true)) return absl::AbortedError("another partition is being copied");
   for (const std::string& address : holders.addresses) {
-    const absl::Status copied = Annotate(
-        CopyFrom({address, options_.journal, options_.tls, holders.terms, partition}, partition, is_over), address);
+    const absl::Status copied =
+        Annotate(CopyFrom({address, options_.journal, options_.tls, holders.terms, partition, options_.secret},
+                          partition, is_over),
+                 address);
     if (copied.ok() || absl::IsNotFound(result)) result = copied;
     if (copied.ok() || is_over()) break;
   }

@@ -8,11 +8,15 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
+#include "daybook/base/reason.h"
 #include "daybook/forwarding/command_server.h"
+#include "daybook/forwarding/folder_copy.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/tests/reserved_address.h"
+#include "daybook/v1/forwarding.pb.h"
 
 namespace daybook::forwarding {
 namespace {
@@ -61,6 +65,59 @@ TEST(CommandLinksTest, LinksIgnoreTheProxyVariables) {
     EXPECT_EQ((*links)->DescribeCopies(address, absl::Seconds(20)).status(), absl::OkStatus()) << variable;
     unsetenv(variable);
   }
+}
+
+// Returns how many of the five unary and copying calls the server refuses for their secret.
+int RefusedCalls(const std::string& address, const PeerSecret& secret) {
+  const absl::Duration timeout = absl::Seconds(20);
+  const auto links = CommandLinks::Open({.secret = secret}).value();
+  v1::ReadAnswer read;
+  const auto take = [](const FolderPiece& /*piece*/) { return absl::OkStatus(); };
+  int refused = 0;
+  for (const absl::Status& status :
+       {links->DescribeCopies(address, timeout).status(), links->Read(address, {}, timeout, read),
+        links->Fetch(address, {}, timeout)->Wait(timeout).value(), links->Ask(address, "", "", timeout, {}).status(),
+        CopyFolder({.address = address, .secret = secret}, take)}) {
+    refused += ReasonOf(status) == "PEER_REFUSED" ? 1 : 0;
+  }
+  return refused;
+}
+
+TEST(CommandLinksTest, EveryCallNeedsTheSecretOfTheServer) {
+  const std::unique_ptr<store::EventStore> store = store::NewMemoryEventStore();
+  const auto partition = runtime::Partition::Start({}, *store).value();
+  const bus::CommandRouter router;
+  for (const bool is_optional : {false, true}) {
+    const auto server = CommandServer::Start({.secret = {"right", is_optional}}, router, *partition).value();
+    const std::string address = absl::StrCat("127.0.0.1:", server->port());
+    EXPECT_EQ(RefusedCalls(address, {"right"}), 0);
+    EXPECT_EQ(RefusedCalls(address, {"wrong"}), 5);
+    EXPECT_EQ(RefusedCalls(address, {}), is_optional ? 0 : 5);
+  }
+  const auto without = CommandServer::Start({}, router, *partition).value();
+  EXPECT_EQ(RefusedCalls(absl::StrCat("127.0.0.1:", without->port()), {"right"}), 0);
+}
+
+TEST(CommandLinksTest, ACommandWithAWrongSecretFailsAtOnce) {
+  const std::unique_ptr<store::EventStore> store = store::NewMemoryEventStore();
+  const auto partition = runtime::Partition::Start({}, *store).value();
+  const bus::CommandRouter router;
+  const auto server = CommandServer::Start({.secret = {"right"}}, router, *partition).value();
+  const auto links = CommandLinks::Open({.secret = {"wrong"}}).value();
+  // A stream that ends before its first write is reported as broken.
+  EXPECT_TRUE(testing::Eventually([&] {
+    absl::Notification done;
+    absl::Status status;
+    runtime::CommandMessage command;
+    command.stream = StreamId::Parse("payee/7").value();
+    links->Execute(absl::StrCat("127.0.0.1:", server->port()), std::move(command),
+                   [&](const absl::StatusOr<runtime::CommandOutcome>& outcome) {
+                     status = outcome.status();
+                     done.Notify();
+                   });
+    done.WaitForNotification();
+    return absl::IsUnavailable(status) && ReasonOf(status) == "PEER_REFUSED";
+  }));
 }
 
 }  // namespace

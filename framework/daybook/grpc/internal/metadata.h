@@ -16,8 +16,7 @@
 namespace daybook::rpc::internal {
 
 // Returns all values of a metadata key in any case, or of ClientCertificateHeader(). They live as long as the call.
-inline std::vector<std::string_view> MetadataValues(const ::grpc::CallbackServerContext& context,
-                                                    std::string_view key) {
+inline std::vector<std::string_view> MetadataValues(const ::grpc::ServerContextBase& context, std::string_view key) {
   std::vector<std::string_view> values;
   if (daybook::internal::IsClientCertificateHeader(key)) {
     if (const auto peer = context.auth_context()) {

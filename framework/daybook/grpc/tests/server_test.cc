@@ -16,6 +16,8 @@
 #include <vector>
 
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/reason.h"
+#include "daybook/grpc/internal/guarded_service.h"
 #include "daybook/grpc/status.h"
 #include "daybook/grpc/unary_call.h"
 #include "daybook/testing/eventually.h"
@@ -31,6 +33,7 @@ using daybook_test::v1::ReflectionRequest;
 using daybook_test::v1::ReflectionResponse;
 using daybook_test::v1::SayRequest;
 using daybook_test::v1::SayResponse;
+using daybook_test::v1::Shapes;
 using ::testing::Contains;
 using ::testing::HasSubstr;
 
@@ -424,6 +427,103 @@ TEST_F(GrpcTlsTest, AChannelFollowsItsFilesAndStillVerifiesTheServer) {
   EXPECT_TRUE(connects_to("127.0.0.1"));
   std::ofstream(own.Path("ca.pem")) << other_ca;
   EXPECT_TRUE(testing::Eventually([&] { return !connects_to("localhost"); }));
+}
+
+// Has the same methods in the synchronous and the callback API, and counts their calls.
+template <class Base>
+struct Counting : Base {
+  std::atomic<int> calls = 0;
+};
+
+struct SynchronousShapes final : Counting<Shapes::Service> {
+  ::grpc::Status Unary(::grpc::ServerContext*, const SayRequest* request, SayResponse* response) override {
+    ++calls;
+    response->set_text(request->text());
+    return ::grpc::Status::OK;
+  }
+  ::grpc::Status Download(::grpc::ServerContext*, const SayRequest*, ::grpc::ServerWriter<SayResponse>*) override {
+    return Count();
+  }
+  ::grpc::Status Upload(::grpc::ServerContext*, ::grpc::ServerReader<SayRequest>*, SayResponse*) override {
+    return Count();
+  }
+  ::grpc::Status Chat(::grpc::ServerContext*, ::grpc::ServerReaderWriter<SayResponse, SayRequest>*) override {
+    return Count();
+  }
+  ::grpc::Status Count() {
+    ++calls;
+    return ::grpc::Status::OK;
+  }
+};
+
+struct CallbackShapes final : Counting<Shapes::CallbackService> {
+  ::grpc::ServerUnaryReactor* Unary(::grpc::CallbackServerContext*, const SayRequest* request,
+                                    SayResponse* response) override {
+    response->set_text(request->text());
+    return Count<::grpc::ServerUnaryReactor>();
+  }
+  ::grpc::ServerWriteReactor<SayResponse>* Download(::grpc::CallbackServerContext*, const SayRequest*) override {
+    return Count<::grpc::ServerWriteReactor<SayResponse>>();
+  }
+  ::grpc::ServerReadReactor<SayRequest>* Upload(::grpc::CallbackServerContext*, SayResponse*) override {
+    return Count<::grpc::ServerReadReactor<SayRequest>>();
+  }
+  ::grpc::ServerBidiReactor<SayRequest, SayResponse>* Chat(::grpc::CallbackServerContext*) override {
+    return Count<::grpc::ServerBidiReactor<SayRequest, SayResponse>>();
+  }
+  template <class Reactor>
+  Reactor* Count() {
+    struct Finished final : Reactor {
+      Finished() { this->Finish(::grpc::Status::OK); }
+      void OnDone() override { delete this; }
+    };
+    ++calls;
+    return new Finished;
+  }
+};
+
+template <class Service>
+void ExpectEveryShapeIsGuarded() {
+  Service service;
+  std::atomic<bool> admits = false;
+  const auto guard = [&admits](internal::CallMetadata /*metadata*/, std::string_view /*peer*/) {
+    return admits ? absl::OkStatus() : WithReason(absl::UnauthenticatedError("Send a token."), "TOKEN_REQUIRED");
+  };
+  const auto guarded = internal::GuardedService::Of({Shapes::service_full_name(), &service}, guard).value();
+  const auto server = Server::Start({.address = "127.0.0.1:0"}, {guarded->entry()}).value();
+  const auto channel = ::grpc::CreateChannel(server->address(), ::grpc::InsecureChannelCredentials());
+  SayRequest request;
+  request.set_text(std::string(100, 'x'));
+  for (const bool is_admitted : {false, true}) {
+    admits = is_admitted;
+    for (const std::string method : {"Unary", "Download", "Upload", "Chat"}) {
+      const std::string path = "/daybook_test.v1.Shapes/" + method;
+      Stream<SayRequest, SayResponse> stream(channel, path.c_str());
+      stream.Write(request);
+      stream.WritesDone();
+      SayResponse response;
+      stream.Read(&response);
+      const absl::Status status = FromGrpc(stream.Finish());
+      EXPECT_EQ(status.ok(), is_admitted) << method << ": " << status;
+      EXPECT_EQ(ReasonOf(status), is_admitted ? "" : "TOKEN_REQUIRED") << method;
+      EXPECT_EQ(response.text(), is_admitted && method == "Unary" ? request.text() : "") << method;
+    }
+    EXPECT_EQ(service.calls, is_admitted ? 4 : 0);
+  }
+  Stream<SayRequest, SayResponse> without_request(channel, "/daybook_test.v1.Shapes/Unary");
+  without_request.WritesDone();
+  EXPECT_FALSE(without_request.Finish().ok());
+  EXPECT_EQ(service.calls, 4);
+}
+
+TEST(GuardedServiceTest, NoSynchronousMethodRunsForARefusedCaller) { ExpectEveryShapeIsGuarded<SynchronousShapes>(); }
+
+TEST(GuardedServiceTest, NoCallbackMethodRunsForARefusedCaller) { ExpectEveryShapeIsGuarded<CallbackShapes>(); }
+
+TEST(GuardedServiceTest, AServiceThatCannotBeGuardedIsRefused) {
+  Shapes::AsyncService service;
+  const auto guarded = internal::GuardedService::Of({Shapes::service_full_name(), &service}, nullptr);
+  EXPECT_THAT(guarded.status().ToString(), HasSubstr("Use the callback API"));
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "daybook/app/internal/access/exposures.h"
 #include "daybook/app/internal/access/query_condition.h"
+#include "daybook/app/internal/api/access_checks.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app::internal {
@@ -160,11 +161,19 @@ AccessTable TableOfUncheckedInputs(const ProcessRoles& roles) {
   return table;
 }
 
-AccessTable TableOfOperators(const AdminRoles& roles) {
-  if (roles.view.empty()) return {{"everything", "everyone who can reach it; event data only from its machine"}};
-  return {{"status", "the role " + roles.view + ", or one of those below"},
-          {"event data", "the role " + roles.data},
-          {"actions", "the role " + roles.action}};
+AccessTable TableOfOperators(const EdgeSettings& edges) {
+  const AdminRoles& roles = edges.admin_roles;
+  AccessTable table = {{"probes, metrics", "everyone who can reach it"}};
+  if (roles.view.empty()) {
+    if (edges.peer_secret.is_optional) table.emplace_back("status", "everyone who can reach it");
+    table.emplace_back("everything", "programs on its machine");
+  } else {
+    table.emplace_back("status", "the role " + roles.view + ", or one of those below");
+    table.emplace_back("event data", "the role " + roles.data);
+    table.emplace_back("actions", "the role " + roles.action);
+  }
+  if (!edges.peer_secret.text.empty()) table.emplace_back("everything", "holders of the peer secret");
+  return table;
 }
 
 void PrintAccessTable(const char* title, const AccessTable& table, std::ostream& out) {
@@ -196,13 +205,13 @@ absl::Status PrintAccess(const ServiceParts& parts, const std::vector<std::share
     DAYBOOK_ASSIGN_OR_RETURN(const AccessTable sources, edges.admission.authentication->describe(edges));
     PrintAccessTable("Callers get their rights from:", sources, out);
   }
-  if (!edges.admin_address.empty())
-    PrintAccessTable("The admin address allows:", TableOfOperators(edges.admin_roles), out);
+  if (!edges.admin_address.empty()) PrintAccessTable("The admin address allows:", TableOfOperators(edges), out);
   const std::vector<Requirements> subscriptions =
       edges.open_access ? std::vector<Requirements>() : SubscriptionsOf(extensions);
   const Exposures exposures = ExposuresOf(parts, subscriptions);
   if (!exposures.empty()) out << "\nThe service refuses to start:\n  " << absl::StrJoin(exposures, "\n  ") << '\n';
-  return CheckExposures(parts, subscriptions);
+  DAYBOOK_RETURN_IF_ERROR(CheckExposures(parts, subscriptions));
+  return CheckPorts(parts, extensions, edges);
 }
 
 }  // namespace daybook::app::internal

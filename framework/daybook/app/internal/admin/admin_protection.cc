@@ -4,7 +4,7 @@
 
 #include "daybook/app/internal/admin/operator_gate.h"
 #include "daybook/app/internal/startup/startup_probes.h"
-#include "daybook/app/local_only.h"
+#include "daybook/app/ports.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 
@@ -24,13 +24,8 @@ absl::Status CheckAdminRoles(const EdgeSettings& edges) {
       "--oidc_issuer");
 }
 
-void WarnOfExposedAdmin(const EdgeSettings& edges) {
-  if (edges.admin_address.empty() || CheckLocal(edges.admin_address, edges.admin_address, "").ok()) return;
-  if (edges.admin_roles.view.empty()) {
-    Log(LogLevel::kWarning,
-        "everyone who can reach the admin address may act there: set the admin roles, such as --admin_action_role",
-        {{"address", edges.admin_address}});
-  } else if (!edges.admin_tls) {
+void WarnOfPlainTokens(const EdgeSettings& edges) {
+  if (IsBeyondLoopback(edges.admin_address) && !edges.admin_roles.view.empty() && !edges.admin_tls) {
     Log(LogLevel::kWarning,
         "the admin address has no TLS, so operators' tokens are not encrypted: set --admin_certificate_file and "
         "--admin_key_file",
@@ -43,8 +38,14 @@ void WarnOfExposedAdmin(const EdgeSettings& edges) {
 absl::Status internal::StartAuthentication(EdgeSettings& edges, Host& host) {
   host.probes().UseTls(edges.admin_tls);
   DAYBOOK_RETURN_IF_ERROR(CheckAdminRoles(edges));
+  host.probes().UseAccess({edges.peer_secret, !edges.admin_roles.view.empty()});
+  if (edges.peer_secret.is_optional) {
+    Log(LogLevel::kWarning,
+        "peers need no secret, so the ports between instances are open. Remove --accept_peers_without_secret once all "
+        "programs of the service have the secret");
+  }
   if (!edges.admission.authentication) return absl::OkStatus();
-  WarnOfExposedAdmin(edges);
+  WarnOfPlainTokens(edges);
   // The gate is added first, so that the authentication can renew sessions in front of it.
   host.BeforeServingPages([&edges](http::Router& pages) {
     if (!edges.admin_roles.view.empty()) RequireOperators(edges, pages);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "daybook/app/build_id.h"
+#include "daybook/app/internal/admin/operator_gate.h"
 #include "daybook/app/internal/startup/listeners.h"
 #include "daybook/base/status.h"
 
@@ -21,6 +22,7 @@ observe::AdminEndpoints EndpointsOf(observe::BuildInfo build, const observe::Hea
 absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::Start(const std::string& address, observe::BuildInfo build,
                                                                 const observe::Health& health,
                                                                 observe::Metrics& metrics, http::Router more) {
+  internal::GuardAdminPages({}, more);
   return StartWith({.address = address}, std::move(build), health, metrics, std::move(more));
 }
 

@@ -112,8 +112,32 @@ struct OperatorGate {
 // The attachment of an authenticated request.
 struct Operator {
   Caller caller;
-  std::shared_ptr<OperatorGate> gate;
+  std::shared_ptr<OperatorGate> gate;  // null if the request has the peer secret
 };
+
+void RecordPeer(const http::Request& request, const Caller* caller, AdminLevel level, const absl::Status& verdict) {
+  static auto* const audit = new AuditLog(AuditLogLevel);
+  audit->Record(request, caller, level, verdict);
+}
+
+// Checks a request that lacks the right secret.
+absl::Status CheckWithoutSecret(const AdminAccess& access, const http::Request& request, PeerSecret::Match match,
+                                AdminLevel level) {
+  const bool has_sent = match == PeerSecret::Match::kWrong;
+  if (access.has_roles) {
+    if (!has_sent || request.Header("Authorization")) return absl::OkStatus();  // RequireOperators decides
+  } else if (console::internal::CheckLocal(request.peer(), "localhost", "").ok()) {
+    return absl::OkStatus();
+  } else if (access.secret.is_optional && !has_sent && level == AdminLevel::kView) {
+    return absl::OkStatus();  // programs that have no secret yet still watch each other
+  }
+  const char* const step = !has_sent ? "Other machines get only probes and metrics here. Send the service's peer "
+                                       "secret, as with --peer_secret_file, or connect over loopback."
+                           : access.secret.text.empty()
+                               ? "This program has no peer secret. Start it with the same --peer_secret_file."
+                               : "The peer secret is wrong. Use the same --peer_secret_file as this program.";
+  return WithReason(absl::PermissionDeniedError(step), "PEER_SECRET_REQUIRED");
+}
 
 absl::Status AuthorizeWithoutRoles(const http::Request& request, AdminLevel level) {
   static auto* const audit = new AuditLog([] { return LogLevel::kInfo; });
@@ -146,10 +170,33 @@ const Caller* OperatorOf(const http::Request& request) {
 absl::Status AuthorizeAdmin(const http::Request& request, AdminLevel level) {
   const auto* const known = std::any_cast<Operator>(&request.attachment());
   if (known == nullptr) return AuthorizeWithoutRoles(request, level);
+  if (known->gate == nullptr) {
+    RecordPeer(request, &known->caller, level, absl::OkStatus());
+    return absl::OkStatus();
+  }
   absl::Status verdict = CheckFromConsole(request);
   verdict.Update(CheckLevel(known->caller, known->gate->roles, level));
   known->gate->audit.Record(request, &known->caller, level, verdict);
   return verdict;
+}
+
+void GuardAdminPages(const AdminAccess& access, http::Router& pages) {
+  const auto shared = std::make_shared<const AdminAccess>(access);
+  pages.ForEach([&](http::Router::Route& route) {
+    if (route.options.skips_authentication) return;
+    route.handler = [shared, level = LevelOfRoute(route), inner = std::move(route.handler)](http::Request request,
+                                                                                            http::Responder responder) {
+      const PeerSecret::Match match = shared->secret.Compare(request.HeaderAll(kPeerSecretHeader));
+      if (match == PeerSecret::Match::kRight) {
+        request.Attach(Operator{Caller::Unlimited("a holder of the peer secret"), nullptr});
+        RecordPeer(request, OperatorOf(request), level, absl::OkStatus());
+      } else if (const absl::Status verdict = CheckWithoutSecret(*shared, request, match, level); !verdict.ok()) {
+        RecordPeer(request, nullptr, level, verdict);
+        return responder.Send(verdict);
+      }
+      inner(std::move(request), std::move(responder));
+    };
+  });
 }
 
 void RequireOperators(const EdgeSettings& edges, http::Router& pages) {
@@ -159,6 +206,7 @@ void RequireOperators(const EdgeSettings& edges, http::Router& pages) {
     route.options.forbidden_challenge = ForbiddenChallengeOf(gate->authentication);
     route.handler = [gate, level = LevelOfRoute(route), inner = std::move(route.handler)](http::Request request,
                                                                                           http::Responder responder) {
+      if (OperatorOf(request) != nullptr) return inner(std::move(request), std::move(responder));  // by the secret
       absl::StatusOr<Caller> caller = gate->Identify(request);
       if (!caller.ok()) {
         gate->audit.Record(request, nullptr, level, caller.status());

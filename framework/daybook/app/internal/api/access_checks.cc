@@ -6,7 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/access/condition.h"
-#include "daybook/app/local_only.h"
+#include "daybook/app/internal/access/exposures.h"
+#include "daybook/app/ports.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -93,20 +94,18 @@ absl::Status CheckAccess(const ServiceParts& parts, const EdgeSettings& edges) {
   if (missing.empty()) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("this service declares access rules, but does not know where callers' rights come from. Set ",
-                   missing, parts.authentication ? ", or turn authentication on, as with --oidc_issuer" : "",
-                   ". For development, --open_access lets every caller do everything"));
+                   missing, parts.authentication ? ", or turn authentication on, as with --oidc_issuer" : ""));
+}
+
+absl::Status CheckPorts(const ServiceParts& parts, const std::vector<std::shared_ptr<Extension>>& extensions,
+                        const EdgeSettings& edges) {
+  const auto needs_role = [](const Requirements& subscribers) { return !subscribers.roles.empty(); };
+  const char* const step = parts.authentication ? "Turn authentication on, as with --oidc_issuer,"
+                                                : "Call app.Authenticate(auth::Oidc()) and set --oidc_issuer";
+  return CheckApiPorts(edges,
+                       {step, DeclaresRules(parts) || std::ranges::any_of(SubscriptionsOf(extensions), needs_role)});
 }
 
 bool DeclaresRules(const ServiceParts& parts) { return !parts.owner_field.empty() || DeclaresRoles(parts); }
-
-std::vector<std::string> OpenAddresses(const ServiceParts& parts, const EdgeSettings& edges) {
-  const bool checks_roles = !edges.admission.roles_header.empty() && DeclaresRoles(parts);
-  const bool checks_certificates = edges.tls && !edges.tls->client_authority.empty();
-  if (checks_roles || checks_certificates || edges.admission.knows_clients()) return {};
-  std::vector<std::string> open = {edges.http_address, edges.grpc_address};
-  std::erase_if(open,
-                [](const std::string& address) { return address.empty() || CheckLocal(address, address, "").ok(); });
-  return open;
-}
 
 }  // namespace daybook::app::internal

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,9 +17,24 @@
 #include "daybook/app/host.h"
 #include "daybook/app/internal/access/condition.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/grpc/internal/guarded_service.h"
 
 namespace daybook::app::internal {
+namespace {
+
+// Returns an admission that only identifies callers, because the handlers apply the rate limit. Null: callers need no
+// identity.
+std::shared_ptr<Admission> IdentifyingAdmission(AdmissionOptions options, Host& host) {
+  if (!options.knows_clients() && !options.knows_roles()) return nullptr;
+  options.requests_per_second_max = 0;
+  options.opens_when = nullptr;
+  options.on_refused = RefusalMetrics(host.metrics());
+  return std::make_shared<Admission>(std::move(options));
+}
+
+}  // namespace
 
 void EnableAuthentication(const ServiceParts& parts, AdmissionOptions& options) {
   const std::optional<Authentication>& declared = parts.authentication;
@@ -78,23 +94,39 @@ http::Response RefuseUnknownCaller(const Authentication& authentication, const a
   return response;
 }
 
-void RequireAuthentication(const Authentication& authentication, http::Router& router, Host& host) {
+void RequireAuthentication(const AdmissionOptions& options, http::Router& router, Host& host) {
+  const std::shared_ptr<Admission> admission = IdentifyingAdmission(options, host);
+  if (admission == nullptr) return;
   router.ForEach([&](http::Router::Route& route) {
-    if (route.options.forbidden_challenge.empty())
-      route.options.forbidden_challenge = ForbiddenChallengeOf(authentication);
+    if (options.authentication && route.options.forbidden_challenge.empty())
+      route.options.forbidden_challenge = ForbiddenChallengeOf(*options.authentication);
     if (route.options.skips_authentication) return;
     const bool writes = route.method != http::Method::kGet && route.method != http::Method::kHead &&
                         route.method != http::Method::kOptions;
-    route.handler = [authentication, writes, count = RefusalMetrics(host.metrics()), inner = std::move(route.handler)](
-                        http::Request request, http::Responder responder) {
-      const absl::StatusOr<Caller> caller =
-          Authenticate(authentication.identify, [&](std::string_view name) { return request.HeaderAll(name); });
-      const absl::Status verdict = caller.ok() && writes ? CheckMayWrite(*caller) : caller.status();
+    auto serve = [writes, count = RefusalMetrics(host.metrics()), inner = std::move(route.handler)](
+                     const Caller& caller, http::Request request, http::Responder responder) {
+      const absl::Status verdict = writes ? CheckMayWrite(caller) : absl::OkStatus();
       if (verdict.ok()) return inner(std::move(request), std::move(responder));
       count("rest", ReasonOf(verdict));
-      responder.Send(RefuseUnknownCaller(authentication, verdict, request));
+      SendAnswer(responder, request.path(), ProblemOfStatus(verdict));
     };
+    route.handler = Admitting(admission, "daybook", std::move(serve));
   });
+}
+
+absl::Status RequireAuthentication(const AdmissionOptions& options, std::vector<rpc::ServiceEntry>& services,
+                                   Host& host) {
+  const std::shared_ptr<Admission> admission = IdentifyingAdmission(options, host);
+  if (admission == nullptr) return absl::OkStatus();
+  const auto guard = [admission](rpc::internal::CallMetadata metadata, std::string_view peer) {
+    return admission->Admit("grpc", metadata, peer).status();
+  };
+  for (rpc::ServiceEntry& entry : services) {
+    if (entry.skips_authentication) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(auto guarded, rpc::internal::GuardedService::Of(entry, guard));
+    entry = host.Keep(std::move(guarded)).entry();
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace daybook::app::internal

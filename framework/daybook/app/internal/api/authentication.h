@@ -3,11 +3,13 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/app/admission.h"
 #include "daybook/app/internal/service_parts.h"
+#include "daybook/grpc/server.h"
 #include "daybook/http/router.h"
 
 namespace daybook::app::internal {
@@ -34,9 +36,12 @@ std::string ForbiddenChallengeOf(const Authentication& authentication);
 http::Response RefuseUnknownCaller(const Authentication& authentication, const absl::Status& refusal,
                                    const http::Request& request);
 
-// Protects the routes whose handlers might forget to admit their callers. A read-only caller gets only their safe
-// methods.
-void RequireAuthentication(const Authentication& authentication, http::Router& router, Host& host);
+// These protect the routes and gRPC methods whose handlers might forget to admit their callers. They do nothing unless
+// callers need a token or a proxy's identity header. A read-only caller gets only the routes with safe methods.
+void RequireAuthentication(const AdmissionOptions& options, http::Router& router, Host& host);
+// Replaces the services with ones that the host keeps. Fails like rpc::internal::GuardedService::Of.
+absl::Status RequireAuthentication(const AdmissionOptions& options, std::vector<rpc::ServiceEntry>& services,
+                                   Host& host);
 
 }  // namespace daybook::app::internal
 

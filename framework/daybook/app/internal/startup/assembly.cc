@@ -108,7 +108,10 @@ absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, E
   for (http::Router::Route& route : MakeRoutes(api, std::move(document))) {
     routes.rest.Add(route.method, route.path_template, std::move(route.handler), route.options);
   }
-  for (auto& service : MakeServices(api)) routes.grpc.push_back(host.Keep(std::move(service)).entry());
+  for (auto& service : MakeServices(api)) {
+    routes.grpc.push_back(host.Keep(std::move(service)).entry());
+    routes.grpc.back().skips_authentication = true;  // the pipeline admits callers
+  }
   return absl::OkStatus();
 }
 

@@ -24,7 +24,7 @@ absl::StatusOr<std::unique_ptr<http::Server>> internal::StartRest(const EdgeSett
   rest.tls = settings.tls;
   rest.cors_origins = settings.cors_origins;
   rest.on_answered = HttpMetrics(host.metrics());
-  if (settings.admission.authentication) RequireAuthentication(*settings.admission.authentication, router, host);
+  RequireAuthentication(settings.admission, router, host);
   return http::Server::Start(std::move(router), rest);
 }
 

@@ -50,6 +50,7 @@ absl::Status StartupProbes::Listen(const std::string& address) {
 absl::StatusOr<std::unique_ptr<AdminServer>> StartupProbes::HandOver(const std::string& address,
                                                                      const observe::Health& health,
                                                                      observe::Metrics& metrics, http::Router pages) {
+  GuardAdminPages(access_, pages);
   if (server_ != nullptr && address == std::exchange(wanted_address_, "")) {
     return AdminServer::TakeOver(*server_, build_, health, metrics, std::move(pages));
   }

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/admin_server.h"
 #include "daybook/app/data_wait.h"
+#include "daybook/app/internal/admin/operator_gate.h"
 
 namespace daybook::app::internal {
 
@@ -27,6 +28,8 @@ class StartupProbes {
 
   // Makes the admin address use TLS from now on. nullopt changes nothing. If it listens in the clear, it stops.
   void UseTls(const std::optional<TlsFiles>& tls);
+  // Says how other machines can authenticate for the pages of HandOver. By default, they cannot.
+  void UseAccess(AdminAccess access) { access_ = std::move(access); }
 
   // Does nothing if `address` is empty, or if it listens already. kFailedPrecondition: the address is in use.
   absl::Status Listen(const std::string& address);
@@ -42,6 +45,7 @@ class StartupProbes {
   observe::Health health_;
   std::unique_ptr<observe::Metrics> metrics_;
   std::optional<TlsFiles> tls_;
+  AdminAccess access_;
   std::string wanted_address_;
   std::unique_ptr<AdminServer> server_;
 };

@@ -29,7 +29,9 @@ absl::StatusOr<v1::Copies> DescribeInstance(forwarding::CommandLinks& links, con
                                             const ExpectedCommandSide& expected) {
   v1::Copies described;
   const absl::Status status = links.Describe(address, kSilenceMax, described);
-  if (ReasonOf(status) == "PEER_TOO_OLD") return Annotate(status, "the command service at " + address);
+  const std::string reason = ReasonOf(status);
+  if (reason == "PEER_TOO_OLD" || reason == "PEER_REFUSED")
+    return Annotate(status, "the command service at " + address);
   const bool is_command_side =
       described.has_command_side() && described.copies_size() == described.command_side().partitions_size();
   if (absl::IsUnimplemented(status) || (status.ok() && !is_command_side)) {
@@ -143,7 +145,7 @@ struct CommandServiceWatch::Instance {
   std::vector<bool> is_verified;
   bool has_compared_schemas = false;
   absl::Status conflict;
-  absl::StatusCode logged = absl::StatusCode::kUnknown;
+  std::pair<absl::StatusCode, std::string> logged = {absl::StatusCode::kUnknown, ""};  // with the reason
 
   // Guarded by mu_.
   absl::Status status = absl::UnavailableError("not polled yet");
@@ -211,7 +213,8 @@ void CommandServiceWatch::Poll(Instance& instance) {
       status.Update(instance.TakesCommands(i));
     }
   }
-  if (std::exchange(instance.logged, status.code()) == status.code()) return;
+  const std::pair state(status.code(), ReasonOf(status));
+  if (std::exchange(instance.logged, state) == state) return;
   if (status.ok())
     return Log(LogLevel::kInfo, "the command service accepts writes", {{"writes_address", instance.address}});
   Log(LogLevel::kWarning, health().ok() ? "an instance of the command side is not used" : "writes are refused",

@@ -178,7 +178,8 @@ absl::Status QueryRole::Configure(app::EngineOptions& engine, app::Host& host) {
     if (!StoresProcesses(aggregate)) expected_.categories.push_back(aggregate.category);
   }
   if (is_direct() || !expected_.addresses.empty()) {
-    DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open({.tls = options_.writes.tls}));
+    DAYBOOK_ASSIGN_OR_RETURN(
+        auto links, forwarding::CommandLinks::Open({.tls = options_.writes.tls, .secret = options_.writes.secret}));
     links_ = &host.Keep(std::move(links));
   }
   DAYBOOK_ASSIGN_OR_RETURN(partitions_, FindPartitions(engine, host));

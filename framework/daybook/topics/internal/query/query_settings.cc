@@ -45,6 +45,7 @@ absl::StatusOr<QueryRoleOptions> ReadQueryRoleOptions(const std::string& program
   options.restricts_callers = settings.edges.admission.knows_clients();
   if (settings.partitions > 1) options.assumed_partitions = settings.partitions;
   DAYBOOK_ASSIGN_OR_RETURN(options.writes, ReadWritesSettings());
+  DAYBOOK_RETURN_IF_ERROR(ProtectWrites(settings.edges, options.writes));
   const std::string events_from = FlagValue(FLAGS_events_from);
   if (events_from == "command_side") {
     options.events_from = EventsFrom::kCommandSide;

@@ -126,6 +126,7 @@ absl::Status ConfigureRemoteWrites(const QueryRoleOptions& role, std::size_t par
   }
   forwarding::CommandLinksOptions linking;
   linking.tls = role.writes.tls;
+  linking.secret = role.writes.secret;
   linking.session_of = [watch](const std::string& address) { return watch->SessionOf(address); };
   DAYBOOK_ASSIGN_OR_RETURN(auto links, forwarding::CommandLinks::Open(linking));
   const auto log = std::make_shared<CommandServiceLog>(partitions, watch, std::move(links), role.writes_timeout);

@@ -1,6 +1,5 @@
 #include "daybook/topics/internal/query/writes_server.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -10,6 +9,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/internal/startup/schema_check.h"
+#include "daybook/app/ports.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -106,15 +106,13 @@ void DescribeCluster(const cluster::Instance& instance, v1::CommandSide& side) {
 // It is defined here, so that calling it does not add the flags of writes_settings.cc to a program.
 void LogWrites(const WritesSettings& settings) {
   Log(LogLevel::kInfo, "query services forward writes to the command service", {{"writes_address", settings.address}});
-  const std::vector<std::string> addresses = settings.addresses();
-  const auto is_loopback = [](const std::string& address) {
-    return address.starts_with("127.") || address.starts_with("localhost:") || address.starts_with("[::1]:");
-  };
-  if (settings.tls || std::all_of(addresses.begin(), addresses.end(), is_loopback)) return;
-  Log(LogLevel::kWarning,
-      "writes_address has no TLS, so anyone who can reach it can read and change all data: set "
-      "--writes_certificate_file, --writes_key_file and --writes_ca_file",
-      {{"writes_address", settings.address}});
+}
+
+absl::Status ProtectWrites(const app::EdgeSettings& edges, WritesSettings& settings) {
+  for (const std::string& address : settings.addresses()) {
+    DAYBOOK_ASSIGN_OR_RETURN(settings.secret, app::ProtectPeerPort(edges, "writes", address, settings.tls));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> ServeWrites(const WritesServerOptions& options, app::Engine& engine, app::Host& host) {
@@ -128,6 +126,7 @@ absl::StatusOr<std::string> ServeWrites(const WritesServerOptions& options, app:
   forwarding::CommandServerOptions serving;
   serving.address = options.writes.address;
   serving.tls = options.writes.tls;
+  serving.secret = options.writes.secret;
   serving.copies = [&log] { return log.Copies(); };
   serving.copy_of = [&log](PartitionId partition) { return log.Replica(partition); };
   serving.describe = [&log, instance = options.instance](v1::CommandSide& side) {

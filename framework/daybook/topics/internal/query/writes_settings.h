@@ -7,6 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_split.h"
+#include "daybook/app/edge_settings.h"
+#include "daybook/base/peer_secret.h"
 #include "daybook/base/tls.h"
 
 namespace daybook::topics::internal {
@@ -15,6 +17,7 @@ namespace daybook::topics::internal {
 struct WritesSettings {
   std::string address;  // "host:port", or several with commas in a query service; "" = there is no connection
   std::optional<TlsFiles> tls;
+  PeerSecret secret = {};
 
   std::vector<std::string> addresses() const { return absl::StrSplit(address, ',', absl::SkipEmpty()); }
   std::string host() const { return address.substr(0, address.rfind(':')); }
@@ -23,7 +26,10 @@ struct WritesSettings {
 // Reads --writes_address and its TLS files. kInvalidArgument names the setting.
 absl::StatusOr<WritesSettings> ReadWritesSettings();
 
-// Logs the address, and warns if the connection is not protected.
+// Gives the connection its secret. Fails like app::ProtectPeerPort.
+absl::Status ProtectWrites(const app::EdgeSettings& edges, WritesSettings& settings);
+
+// Logs the address.
 void LogWrites(const WritesSettings& settings);
 
 }  // namespace daybook::topics::internal

@@ -13,7 +13,7 @@ daybook_module(topics
           internal/publish/latencies.cc internal/publish/recovery.cc internal/publish/service_topics.cc
           internal/publish/command_role.cc internal/publish/consuming.cc internal/publish/forget_positions.cc
           internal/publish/publishing.cc internal/publish/stage_status.cc internal/publish/topic_settings.cc
-          internal/publish/stage_work.cc internal/publish/topic_stages.cc
+          internal/publish/recorded_roles.cc internal/publish/stage_work.cc internal/publish/topic_stages.cc
           internal/query/checked_events.cc internal/query/command_service_watch.cc internal/query/followed_history.cc
           internal/query/query_checks.cc internal/query/query_role.cc internal/query/query_settings.cc
           internal/query/query_source_file.cc internal/query/query_topics.cc internal/query/refilled_events.cc

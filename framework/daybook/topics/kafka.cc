@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "daybook/app/app.h"
+#include "daybook/app/internal/startup/erasure_rule.h"
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -14,6 +15,7 @@
 #include "daybook/topics/internal/hosted_bus.h"
 #include "daybook/topics/internal/publish/command_role.h"
 #include "daybook/topics/internal/publish/publishing.h"
+#include "daybook/topics/internal/publish/recorded_roles.h"
 #include "daybook/topics/internal/publish/topic_settings.h"
 #include "daybook/topics/internal/query/query_role.h"
 #include "daybook/topics/internal/query/query_settings.h"
@@ -21,6 +23,8 @@
 
 DAYBOOK_FLAG(bool, publish_events, "Topics", false, "publish the log to the event and state topics");
 DAYBOOK_FLAG(bool, consume_commands, "Topics", false, "execute the commands on the command topics");
+DAYBOOK_FLAG(std::vector<std::string>, drop_roles, "Topics", {},
+             "publish_events or consume_commands: start without this setting, although the last start had it");
 DAYBOOK_FLAG(bool, queries_only, "Events", false,
              "run as a query service, which stores only read models, and forwards writes to writes_address");
 DAYBOOK_DECLARE_FLAG(std::string, events_from);
@@ -38,6 +42,7 @@ void DeclareKafkaRoles(app::internal::ProcessRoles& roles) {
   roles.DeclareIfSet(kTopicTask, "replay_dead_letters");
   roles.DeclareIfSet(kLogOption, "recover_from_topics");
   roles.DeclareIfSet(kLogOption, "writes_address");
+  roles.DeclareIfSet(kWritesListener, "writes_address");
   roles.DeclareIfSet(kCommandSideOption, "forget_positions");
   roles.DeclareIfSet(kWaitsForUpstream, "upstream_admin");
   if (FlagValue(FLAGS_events_from) != "topics") roles.Declare(kQueryOption, SettingName("events_from"));
@@ -54,7 +59,22 @@ bool IsQueryDirectory(const std::string& data_dir) {
          app::HasLog({.path = data_dir}, store::internal::kReadModelsFolder);
 }
 
-class KafkaExtension final : public app::Extension {
+absl::StatusOr<internal::TopicRoles> ReadTopicRoles(const bus::KafkaOptions& kafka) {
+  internal::TopicRoles roles = {.dropped = FlagValue(FLAGS_drop_roles), .has_brokers = !kafka.brokers.empty()};
+  if (FlagValue(FLAGS_consume_commands)) roles.active.emplace_back(internal::kConsumerRole);
+  if (FlagValue(FLAGS_publish_events)) roles.active.emplace_back(internal::kPublisherRole);
+  for (const std::string& role : roles.dropped) {
+    if (role != internal::kConsumerRole && role != internal::kPublisherRole) {
+      return absl::InvalidArgumentError("--drop_roles takes consume_commands and publish_events, not " + role);
+    }
+    if (std::ranges::count(roles.active, role) > 0) {
+      return absl::InvalidArgumentError("--drop_roles contradicts --" + role + ". Remove one of them");
+    }
+  }
+  return roles;
+}
+
+class KafkaExtension final : public app::Extension, public app::internal::TopicWriter {
  public:
   explicit KafkaExtension(KafkaTopics topics) : topics_(std::move(topics)) {}
 
@@ -67,9 +87,17 @@ class KafkaExtension final : public app::Extension {
 
   absl::Status ReadSettings(const app::Settings& settings) override {
     DAYBOOK_ASSIGN_OR_RETURN(settings_, internal::ReadTopicSettings(service_));
+    DAYBOOK_RETURN_IF_ERROR(internal::ProtectWrites(settings.edges, settings_.role.writes));
     is_gateway_ = settings.roles.Has(app::internal::ProcessRole::kGateway);
     query_.reset();
+    data_dir_ = settings.queries_only ? "" : settings.data_dir;
+    DAYBOOK_ASSIGN_OR_RETURN(roles_, ReadTopicRoles(settings_.kafka));
     return settings.queries_only ? ReadQuerySide(settings) : ReadCommandSide(settings);
+  }
+
+  std::vector<Retention> UnchosenRetentions() const override {
+    if (query_ || is_gateway_) return {};
+    return internal::UnchosenRetentions(settings_.role.stages);
   }
 
   std::optional<absl::Status> RunInstead(const App& app, const app::Settings& settings) override {
@@ -80,6 +108,7 @@ class KafkaExtension final : public app::Extension {
   bool RunsInQueryService() const override { return query_.has_value(); }
 
   absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
+    DAYBOOK_RETURN_IF_ERROR(internal::CheckRecordedRoles(data_dir_, roles_));
     bus::Bus* brokers = nullptr;
     if (UsesBrokers()) {
       DAYBOOK_ASSIGN_OR_RETURN(brokers, internal::OpenHostedBus(settings_.kafka, host));
@@ -93,7 +122,11 @@ class KafkaExtension final : public app::Extension {
     return role_->Configure(options, host);
   }
 
-  absl::Status Start(app::Engine& engine, app::Host& host) override { return role_->Start(engine, host); }
+  absl::Status Start(app::Engine& engine, app::Host& host) override {
+    // In a conflict, this may be another service's directory.
+    if (engine.conflict().ok()) DAYBOOK_RETURN_IF_ERROR(internal::RecordRoles(data_dir_, roles_));
+    return role_->Start(engine, host);
+  }
 
  private:
   bool UsesBrokers() const {
@@ -143,6 +176,8 @@ class KafkaExtension final : public app::Extension {
   internal::ServiceTopics service_;
   std::string captured_;
   internal::TopicSettings settings_;
+  internal::TopicRoles roles_;
+  std::string data_dir_;  // empty without a log
   bool is_gateway_ = false;
   std::optional<internal::QueryRoleOptions> query_;
   app::Extension* role_ = nullptr;  // owned by the host of the current start

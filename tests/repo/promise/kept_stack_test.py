@@ -13,6 +13,7 @@ import sys
 import unittest
 
 from stack import python, records
+from stack.daybook import with_retentions
 from tests import FIXTURES, ROOT
 from tests.data_fault import data_fault
 from tests.repo.promise import kept
@@ -89,6 +90,27 @@ class StackTest(kept.KeptTest):
         self.assert_eventually(lambda: {client: page_of(client) for client in of_bos}, of_bos)
         self.assert_eventually(lambda: status(gateway)["instances"][0]["counters"]["records"], facts["unread_records"])
         self.assertEqual([one.stop() for one in (gateway, command, query)], [0, 0, 0])
+
+    def test_a_command_service_is_refused_without_one_of_its_roles(self):
+        self.folder = self.unpack("0.5.0/processes/data.tar.xz")
+        self.broker = self.start_broker(self.folder / "kafka")
+        data_dir, brokers = self.folder / "beneficiary-command/data", f"--kafka_brokers={self.broker.bootstrap}"
+
+        def assert_refused(lost):
+            flags = [flag for flag in ROLES["beneficiary-command"] if flag != f"--{lost}"]
+            command = [BENEFICIARY, f"--data_dir={data_dir}", "--admin_address=127.0.0.1:0", brokers, *flags]
+            done = subprocess.run(with_retentions(command), capture_output=True, text=True, timeout=60)
+            self.assertEqual(done.returncode, 1, done.stderr)
+            self.assertIn(f"--drop_roles={lost}", done.stderr)
+            return flags
+
+        assert_refused("publish_events")
+        assert_refused("consume_commands")
+        self.assertEqual(self.start("beneficiary-command").stop(), 0)
+        publisher = assert_refused("consume_commands")
+        for once in (["--drop_roles=consume_commands"], []):
+            with Service(BENEFICIARY, data_dir, brokers, *publisher, *once, edges=("admin",)) as service:
+                self.assertEqual(service.stop(), 0)
 
 
 if __name__ == "__main__":

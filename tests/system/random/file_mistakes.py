@@ -26,8 +26,12 @@ class FileMistakes:
     def omit_flag(self, target: int) -> None:
         """Each of these flags protects data."""
         node = self.deployment.instance(target)
-        advice = {"erasure_register": "erasure_register", "cluster": "--leave_cluster", "partitions": "partitions"}
-        names = [name for name in advice if node.flags.get(name, 1) != 1]
+        advice = {"erasure_register": "erasure_register", "cluster": "--leave_cluster", "partitions": "partitions",
+                  "publish_events": "--drop_roles", "consume_commands": "--drop_roles",
+                  "events_retention": "--events_retention=21d", "cluster_retention": "daybook verify"}
+        names = [name for name in advice if node.flags.get(name) not in (1, None)]
+        if not names:
+            return
         name = names[target // 4 % len(names)]
         family = ("cluster", "copies") if name == "cluster" else name
         with node.stopped():
@@ -74,13 +78,15 @@ class FileMistakes:
     def _roll_back(self, node: Node, place: str) -> None:
         def accept_loss() -> float:
             self._install(node, place, snapshot)
+            if place == "volume" and not self.has("second_register"):  # nothing is left of the later erasures
+                self.client.history.hidden_since = hidden
             if place == "log":
                 self.branches.expect_conflict(PROMOTE)
             if place == "log" or (place == "volume" and not self.has("topics")):  # only topics reveal an old volume
                 self.branches.promote()
             return since
 
-        since = time.monotonic()
+        since, hidden = time.monotonic(), dict(self.client.history.hidden_since)
         with node.stopped():
             snapshot = self._snapshot(node)
         self.branches.liveness.settle()
@@ -103,7 +109,11 @@ class FileMistakes:
             with node.stopped():
                 right = self._snapshot(node)
                 self._install(node, place, files)
-                if is_conflict or self.has("topics"):
+                if files is None:
+                    self._expect_no_empty_start(node, place)
+                if files is None and place == "log":
+                    pass  # its read models keep --init from creating another
+                elif is_conflict or self.has("topics"):
                     self.branches.expect_conflict(PROMOTE if is_conflict else self.branches.topics_advice)
                 else:
                     with self.branches.running_wrongly():
@@ -118,6 +128,13 @@ class FileMistakes:
                 with query.stopped():
                     pass  # it reports a conflict until it restarts
 
+    def _expect_no_empty_start(self, node: Node, place: str) -> None:
+        """The start is refused. The operator then makes the next mistake, and runs --init."""
+        refusals.expect_no_start(self.report, node, "there is no data in")
+        code, output = node.run_once(init="true")
+        if code != (1 if place == "log" else 0):
+            self.report.violate(7, "mistake_accepted", f"without its {place}, --init exits with {code}: {output}")
+
     def _snapshot(self, node: Node) -> pathlib.Path:
         shutil.rmtree(snapshot := self.deployment.folder / "snapshot", ignore_errors=True)
         shutil.copytree(node.data_dir, snapshot)
@@ -129,6 +146,8 @@ class FileMistakes:
             shutil.rmtree(node.data_dir / folder)
             if files:
                 shutil.copytree(files / folder, node.data_dir / folder)
+            else:
+                (node.data_dir / folder).mkdir(mode=0o700)  # as if it were not mounted
 
     def _foreign_directory(self, target: int) -> pathlib.Path:
         """Another installation of the service. For an even target, its log is the longer one."""

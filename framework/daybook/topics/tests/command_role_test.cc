@@ -13,6 +13,7 @@
 #include "daybook/store/internal/history_file.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/forwarding_bus.h"
+#include "daybook/topics/internal/publish/recorded_roles.h"
 #include "daybook/topics/internal/publish/recovery.h"
 #include "daybook/topics/internal/query/query_source_file.h"
 #include "daybook/topics/kafka.h"
@@ -313,6 +314,8 @@ TEST(KafkaSettingsTest, CombinationsThatCannotWorkAreRefused) {
   }
   EXPECT_EQ(KafkaSettingsError("events_from=command_side writes_address=1"), "--events_from needs --queries_only");
   EXPECT_THAT(KafkaSettingsError("upstream_admin=127.0.0.1:1"), HasSubstr("needs --consume_commands"));
+  EXPECT_THAT(KafkaSettingsError("drop_roles=publish"), HasSubstr("takes consume_commands and publish_events"));
+  EXPECT_THAT(KafkaSettingsError("publish_events drop_roles=publish_events" + brokers), HasSubstr("contradicts"));
   EXPECT_THAT(KafkaSettingsError("recover_from_topics" + brokers, 2), HasSubstr("one partition"));
   EXPECT_THAT(KafkaSettingsError("publish_events" + brokers, 1, {.routes = {{"tab", "events", "", nullptr}}}),
               HasSubstr("account has no event topic"));
@@ -359,6 +362,32 @@ TEST(KafkaSettingsTest, AQueryServiceWithoutASourceFileIsToldFromALostLog) {
   EXPECT_EQ(read(), absl::OkStatus()) << "the start explains the loss";
   ASSERT_EQ(store::internal::WriteHistoryFile(directory.path(), {.identity = 7}), absl::OkStatus());
   EXPECT_THAT(read().ToString(), HasSubstr("Add --queries_only"));
+}
+
+TEST(RecordedRolesTest, ARoleEndsOnlyOnRequest) {
+  using topics::internal::CheckRecordedRoles;
+  const testing::TemporaryDirectory directory;
+  const std::string path = directory.path();
+  ASSERT_EQ(topics::internal::RecordRoles(path, {{"consume_commands", "publish_events"}, {}, true}), absl::OkStatus());
+  EXPECT_THAT(CheckRecordedRoles(path, {}).ToString(), HasSubstr("--drop_roles=consume_commands,publish_events"));
+  topics::internal::TopicRoles consumer = {.active = {"consume_commands"}, .has_brokers = true};
+  EXPECT_THAT(CheckRecordedRoles(path, consumer).ToString(), HasSubstr("last ran with --publish_events,"));
+  consumer.dropped = {"publish_events"};
+  EXPECT_EQ(CheckRecordedRoles(path, consumer), absl::OkStatus());
+  ASSERT_EQ(topics::internal::RecordRoles(path, {}), absl::OkStatus());
+  EXPECT_EQ(CheckRecordedRoles(path, {}), absl::OkStatus());
+}
+
+TEST(RecordedRolesTest, MissingReadModelsImplyNoRoleOnceRolesAreRecorded) {
+  const testing::TemporaryDirectory directory;
+  const std::string path = directory.path();
+  const topics::internal::TopicRoles publisher = {.active = {"publish_events"}, .has_brokers = true};
+  ASSERT_TRUE(TabsAndAccounts().Open({.data_dir = path}).ok());
+  EXPECT_EQ(topics::internal::CheckRecordedRoles(path, publisher), absl::OkStatus());
+  std::filesystem::remove_all(path + "/read-models");
+  EXPECT_THAT(topics::internal::CheckRecordedRoles(path, publisher).ToString(), HasSubstr("--consume_commands"));
+  ASSERT_EQ(topics::internal::RecordRoles(path, publisher), absl::OkStatus());
+  EXPECT_EQ(topics::internal::CheckRecordedRoles(path, publisher), absl::OkStatus());
 }
 
 TEST(KafkaSettingsTest, WithoutSettingsItDoesNothing) {

@@ -72,6 +72,17 @@ function(daybook_install_backup_unit package component program)
   set(conffiles "${conffiles}/etc/${package}/${program}-backup.conf\n" PARENT_SCOPE)
 endfunction()
 
+# Installs the unit PROGRAM-init, which runs the caller's `command` with --init. It does nothing unless the program's
+# own settings name that unit.
+function(daybook_install_init_unit package component program)
+  file(READ ${packaging}/etc/${program}.conf settings)
+  if(settings MATCHES " ${program}-init ")
+    configure_file(${packaging}/init.service.in ${generated}/${program}-init.service @ONLY)
+    install(FILES ${generated}/${program}-init.service DESTINATION lib/systemd/system
+            COMPONENT ${component} EXCLUDE_FROM_ALL)
+  endif()
+endfunction()
+
 # daybook_service_package(PACKAGE COMPONENT SUMMARY PROGRAM… [ROLES UNIT…]): the units and settings of the programs and
 # their roles, and their user.
 function(daybook_service_package package component summary)
@@ -91,6 +102,7 @@ function(daybook_service_package package component summary)
     install(FILES ${packaging}/etc/${program}.conf DESTINATION /etc/${package} COMPONENT ${component} EXCLUDE_FROM_ALL)
     string(APPEND conffiles "/etc/${package}/${program}.conf\n")
     daybook_install_backup_unit(${package} ${component} ${program})
+    daybook_install_init_unit(${package} ${component} ${program})
   endforeach()
   file(CONFIGURE OUTPUT ${control}/conffiles CONTENT "${conffiles}")
   list(JOIN units " " programs)

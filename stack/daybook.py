@@ -3,6 +3,7 @@
 import functools
 import json
 import pathlib
+import shutil
 import subprocess
 from collections.abc import Sequence
 
@@ -43,8 +44,10 @@ def with_retentions(argv: Sequence[object]) -> list[str]:
     flags = {name: value if sign else "true" for name, sign, value in (word.partition("=") for word in words)}
     missing = [f"{retention}=forever" for retention, users in RETENTIONS.items()
                if retention not in flags and any(flags.get(user, "") not in ("", "false") for user in users)]
-    program = next((word for word, following in zip(words, words[1:], strict=False) if following.startswith("--")), "")
-    return words + missing if missing and _accepts_forever(program) else words
+    if not missing:
+        return words
+    program = [word for word in words if not word.startswith("-") and shutil.which(word)][-1]  # after any wrapper
+    return words + missing if _accepts_forever(program) else words
 
 
 def init_if_new(argv: Sequence[object]) -> None:

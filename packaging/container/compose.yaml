@@ -1,16 +1,39 @@
-# The service in one process:                      podman compose --profile single up
-# Its parts as processes, with your own brokers:   KAFKA_BROKERS=kafka-1:9092 podman compose --profile topics up
+# First choose in access.env who may call the API. The log of a new service is created once, by hand, so that a lost
+# volume is never replaced with an empty one.
 #
-# The ports for operators (admin_address) have no login. This machine and the other services can reach them. A published
-# port is not the container's loopback, so the views with personal data respond with 403 there. Use the daybook command
-# in the container instead (docs/operate/console.md#in-a-container):
+# The service in one process:
+#
+#   podman compose run --rm beneficiary beneficiary --data_dir=/data --init
+#   podman compose --profile single up
+#
+# Its parts as processes, with your own brokers. The topics hold personal data, so choose their retentions:
+#
+#   export KAFKA_BROKERS=kafka-1:9092 EVENTS_RETENTION=forever DEAD_LETTER_RETENTION=21d
+#   podman compose run --rm command beneficiary --data_dir=/data --init
+#   podman compose run --rm switch beneficiary-switch --data_dir=/data --init
+#   podman compose --profile topics up
+#
+# The API is published on this machine only. With tokens, API_HOST=0.0.0.0 publishes it for others too.
+#
+# The published admin ports serve only probes and metrics. For the rest, use the daybook command in the container
+# (docs/operate/console.md#in-a-container):
 #
 #   podman compose exec beneficiary daybook sagas 127.0.0.1:9091
 #
-# For writes through "query", add --writes_address=0.0.0.0:9097 to "command" and --writes_address=command:9097 to
-# "query". Do not publish that port. Give "command" --write_back_address and --write_back_instance, so that the writes
-# reach BOS, and --screening_url to screen them.
+# For writes through "query", and for a finite EVENTS_RETENTION, add --writes_address=0.0.0.0:9097 to "command" and
+# --writes_address=command:9097 to "query". Do not publish that port. Give "command" --write_back_address and
+# --write_back_instance, so that the writes reach BOS, and --screening_url to screen them.
 services:
+  # Generates the secret with which the other services recognise each other, unless it exists.
+  secret:
+    image: beneficiary
+    command:
+      - sh
+      - -ec
+      - "cd /secrets; test -s peer && exit; od -An -N32 -tx1 /dev/urandom | tr -dc 0-9a-f >new; sync new; mv new peer"
+    volumes:
+      - secrets:/secrets
+
   beneficiary:
     profiles:
       - single
@@ -19,16 +42,22 @@ services:
       - beneficiary
       - --data_dir=/data
       - --wait_for_data
+      - --peer_secret_file=/secrets/peer
       - --http_address=0.0.0.0:8080
       - --http_threads=0
       - --grpc_address=0.0.0.0:9090
       - --admin_address=0.0.0.0:9091
     ports:
-      - "8080:8080"
-      - "9090:9090"
+      - "${API_HOST:-127.0.0.1}:8080:8080"
+      - "${API_HOST:-127.0.0.1}:9090:9090"
       - "127.0.0.1:9091:9091"
     volumes:
       - beneficiary:/data
+      - secrets:/secrets:ro
+    env_file: access.env
+    depends_on:
+      secret:
+        condition: service_completed_successfully
     restart: unless-stopped
     stop_grace_period: 60s
 
@@ -42,11 +71,14 @@ services:
       - --publish_events
       - --data_dir=/data
       - --wait_for_data
+      - --peer_secret_file=/secrets/peer
       - --http_address=0.0.0.0:8080
       - --http_threads=0
       - --grpc_address=0.0.0.0:9090
       - --admin_address=0.0.0.0:9092
       - --kafka_brokers=${KAFKA_BROKERS:-kafka:9092}
+      - --events_retention=${EVENTS_RETENTION:-}
+      - --dead_letter_retention=${DEAD_LETTER_RETENTION:-}
       - --upstream_admin=gateway:9092
     ports:
       - "127.0.0.1:8082:8080"
@@ -54,6 +86,11 @@ services:
       - "127.0.0.1:9093:9092"
     volumes:
       - command:/data
+      - secrets:/secrets:ro
+    env_file: access.env
+    depends_on:
+      secret:
+        condition: service_completed_successfully
     restart: unless-stopped
     stop_grace_period: 60s
 
@@ -66,6 +103,7 @@ services:
       - --gateway_only
       - --data_dir=/data
       - --wait_for_data
+      - --peer_secret_file=/secrets/peer
       - --admin_address=0.0.0.0:9092
       - --kafka_brokers=${KAFKA_BROKERS:-kafka:9092}
       - --bos=${BOS:-uk:bos-uk}
@@ -73,6 +111,10 @@ services:
       - "127.0.0.1:9094:9092"
     volumes:
       - gateway:/data
+      - secrets:/secrets:ro
+    depends_on:
+      secret:
+        condition: service_completed_successfully
     restart: unless-stopped
     stop_grace_period: 60s
 
@@ -85,6 +127,7 @@ services:
       - --queries_only
       - --data_dir=/data
       - --wait_for_data
+      - --peer_secret_file=/secrets/peer
       - --http_address=0.0.0.0:8080
       - --http_threads=0
       - --grpc_address=0.0.0.0:9090
@@ -92,11 +135,16 @@ services:
       - --kafka_brokers=${KAFKA_BROKERS:-kafka:9092}
       - --upstream_admin=command:9092
     ports:
-      - "8081:8080"
-      - "9095:9090"
+      - "${API_HOST:-127.0.0.1}:8081:8080"
+      - "${API_HOST:-127.0.0.1}:9095:9090"
       - "127.0.0.1:9096:9091"
     volumes:
       - query:/data
+      - secrets:/secrets:ro
+    env_file: access.env
+    depends_on:
+      secret:
+        condition: service_completed_successfully
     restart: unless-stopped
     stop_grace_period: 60s
 
@@ -108,6 +156,7 @@ services:
       - beneficiary-switch
       - --data_dir=/data
       - --wait_for_data
+      - --peer_secret_file=/secrets/peer
       - --http_address=0.0.0.0:8070
       - --admin_address=0.0.0.0:8071
       - --bos_address=${BOS_ADDRESS:-bos:8000}
@@ -116,10 +165,15 @@ services:
       - --command_admin=command:9092
       - --query_admin=query:9091
     ports:
-      - "8070:8070"
+      - "${API_HOST:-127.0.0.1}:8070:8070"
       - "127.0.0.1:8071:8071"
     volumes:
       - switch:/data
+      - secrets:/secrets:ro
+    env_file: access.env
+    depends_on:
+      secret:
+        condition: service_completed_successfully
     restart: unless-stopped
     stop_grace_period: 60s
 
@@ -128,4 +182,5 @@ volumes:
   command:
   gateway:
   query:
+  secrets:
   switch:

@@ -7,8 +7,17 @@ imagePullSecrets: []
 # Required: the program's name on the image's PATH, or its path.
 program: ""
 # Further settings of the program, without dashes, such as {log_level: debug}. Keep secrets in files or in `env`.
+# The API needs tokens (oidc_issuer and oidc_audience), or behind_proxy with networkPolicy.clientsFrom.
 settings: {}
 env: []
+
+# Creates the empty log or journal of a new service, instead of serving. Turn it off once the pod is ready.
+init: false
+
+# A Secret whose key `secret` lets pods and backups recognise each other. Empty: the chart generates
+# RELEASE-peer-secret, and keeps it across upgrades. Releases that call each other need the same one. Name your own if
+# you only render the chart, as Argo CD does, because each rendering would then generate another.
+peerSecret: ""
 
 # More than one needs cluster.journal or independentReplicas.
 replicas: 1
@@ -74,8 +83,6 @@ shutdownDelaySeconds: 10
 minReadySeconds: 10
 
 backup:
-  # If the admin address requires roles: a Secret whose key `token` has a current token with the action role.
-  tokenSecret: ""
   # An existing PersistentVolumeClaim for scheduled backups. Without it and without a repository, no backups are made.
   claim: ""
   # How many backups the claim keeps.

@@ -49,10 +49,8 @@ args:
   {{- with .acceptTimeline }}
   - --accept_timeline={{ . }}
   {{- end }}
-  {{- if .tokenSecret }}
-  - --token_file=/secrets/backup-token/token
   {{- end }}
-  {{- end }}
+  - --peer_secret_file=/secrets/peer/secret
   {{- if .Values.tls.adminSecret }}
   - --ca_file=/secrets/backup-ca/ca.crt
   {{- end }}
@@ -62,13 +60,11 @@ volumeMounts:
   - {name: data, mountPath: /data, readOnly: true}
   - {name: backup-tmp, mountPath: /tmp}
   - {name: backup-rclone, mountPath: /secrets/backup-rclone, readOnly: true}
-  {{- if .Values.backup.tokenSecret }}
-  - {name: backup-token, mountPath: /secrets/backup-token, readOnly: true}
-  {{- end }}
+  - {name: peer, mountPath: /secrets/peer, readOnly: true}
   {{- if .Values.tls.adminSecret }}
   - {name: backup-ca, mountPath: /secrets/backup-ca, readOnly: true}
   {{- end }}
-  # One of these may hold the erasure register, which is uploaded too.
+  # One of these may hold a second copy of the erasure register.
   {{- range .Values.extraVolumeMounts }}
   - {{ set (deepCopy .) "readOnly" true | toJson }}
   {{- end }}
@@ -78,15 +74,12 @@ volumeMounts:
 - {name: backup-tmp, emptyDir: {}}
 - name: backup-rclone
   secret: {secretName: {{ quote .Values.backup.rcloneSecret }}, defaultMode: 288}  # 0440
-{{- with .Values.backup.tokenSecret }}
-- {name: backup-token, secret: {secretName: {{ quote . }}}}
-{{- end }}
 {{- with .Values.tls.adminSecret }}
 - {name: backup-ca, secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}}
 {{- end }}
 {{- end }}
 
-{{/* Replaces the service during a restore. It has no ports, so the Service sends it no requests. */}}
+{{/* Replaces the service during a restore, and after --init. It has no ports, so the Service sends it no requests. */}}
 {{- define "daybook.restoreContainer" -}}
 name: restore
 {{ include "daybook.container" . }}

@@ -13,6 +13,20 @@ app.kubernetes.io/component: service
 {{ .Release.Name }}-pods.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
+{{- define "daybook.peerSecret" -}}
+{{ .Values.peerSecret | default (print .Release.Name "-peer-secret") }}
+{{- end }}
+
+{{- define "daybook.peerVolume" -}}
+- name: peer
+  secret: {secretName: {{ include "daybook.peerSecret" . | quote }}, defaultMode: 288}  # 0440
+{{- end }}
+
+{{/* Not empty if the pod only waits, instead of running the service. */}}
+{{- define "daybook.isStopped" -}}
+{{ if or .Values.restoring .Values.init }}true{{ end }}
+{{- end }}
+
 {{/* The alert ProcessDown needs this prefix. */}}
 {{- define "daybook.job" -}}
 daybook-{{ .Release.Namespace }}/{{ .Release.Name }}
@@ -40,6 +54,7 @@ terminationMessagePolicy: FallbackToLogsOnError
 {{- define "daybook.settings" -}}
 data_dir: /data/service
 wait_for_data: true
+peer_secret_file: /secrets/peer/secret
 {{- if .Values.backup.continuous }}
 continuous_backup: true
 {{- end }}

@@ -7,7 +7,7 @@ metadata:
   labels: {{- include "daybook.labels" . | nindent 4 }}
 spec:
   schedule: {{ quote .Values.backup.schedule }}
-  suspend: {{ or .Values.restoring (not .Values.replicas) }}
+  suspend: {{ or (not (empty (include "daybook.isStopped" .))) (not .Values.replicas) }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -39,9 +39,7 @@ spec:
                 - {{ include "daybook.backupAddress" . }}
                 - /backup/{{ .Release.Name }}
                 - --keep={{ int .Values.backup.keep }}
-                {{- if .Values.backup.tokenSecret }}
-                - --token_file=/token/token
-                {{- end }}
+                - --peer_secret_file=/secrets/peer/secret
                 {{- if .Values.tls.adminSecret }}
                 - --ca_file=/admin/ca.crt
                 {{- end }}
@@ -50,9 +48,7 @@ spec:
                 - {name: data, mountPath: /data, readOnly: true}
                 - {name: backup, mountPath: /backup}
                 - {name: tmp, mountPath: /tmp}
-                {{- if .Values.backup.tokenSecret }}
-                - {name: token, mountPath: /token, readOnly: true}
-                {{- end }}
+                - {name: peer, mountPath: /secrets/peer, readOnly: true}
                 {{- if .Values.tls.adminSecret }}
                 - {name: admin, mountPath: /admin, readOnly: true}
                 {{- end }}
@@ -63,15 +59,14 @@ spec:
             {{- with .Values.tls.adminSecret }}
             - {name: admin, secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}}
             {{- end }}
-            {{- with .Values.backup.tokenSecret }}
-            - {name: token, secret: {secretName: {{ quote . }}}}
-            {{- end }}
+            {{- include "daybook.peerVolume" . | nindent 12 }}
           {{- else }}
           containers:
             - {{- include "daybook.repositoryContainer" . | nindent 14 }}
           volumes:
             - {name: data, persistentVolumeClaim: {claimName: data-{{ $pod }}}}
             {{- include "daybook.repositoryVolumes" . | nindent 12 }}
+            {{- include "daybook.peerVolume" . | nindent 12 }}
             {{- range .Values.extraVolumes }}
             - {{ toJson . }}
             {{- end }}

@@ -15,6 +15,27 @@
 {{- fail "This chart needs a program built with Daybook 0.6.0 or later. Set image to a new tag or digest in the same upgrade." }}
 {{- end }}
 {{- end }}
+{{- $on := list "true" "t" "yes" "y" "1" }}
+{{- $has := dict }}
+{{- range $name := list "queries_only" "gateway_only" "behind_proxy" "accept_peers_without_secret" }}
+{{- $_ := set $has $name (has (get $.Values.settings $name | toString | lower) $on) }}
+{{- end }}
+{{- /* The running pods of an earlier release send no secret, so their successors would refuse them. */}}
+{{- if and (dig "status" "replicas" 0 $running) .Values.replicas (not $has.accept_peers_without_secret) (not $has.queries_only) }}
+{{- range dig "spec" "template" "spec" "containers" list $running }}
+{{- $args := join " " .args }}
+{{- $cluster := and (contains "--cluster=" $args) (not (contains "--cluster_ca_file=" $args)) }}
+{{- $writes := and (regexMatch "--writes_address=[^ ]" $args) (not (contains "--writes_ca_file=" $args)) }}
+{{- if and (or $cluster $writes) (not (contains "--peer_secret_file=" $args)) }}
+{{- fail "The running pods and their query services send no peer secret. Upgrade with --set settings.accept_peers_without_secret=true, then the query services, and then again without it." }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- range dig "spec" "template" "spec" "containers" list $running }}
+{{- if and $.Values.init (eq .name "service") (dig "status" "readyReplicas" 0 $running) }}
+{{- fail "init would stop a service that is running, and has its log. Turn it off." }}
+{{- end }}
+{{- end }}
 {{- $roles := dict "beneficiary-command" "consume_commands: true, publish_events: true, http_address: \"\", grpc_address: \"\"" "beneficiary-gateway" "gateway_only: true" "beneficiary-query" "queries_only: true" }}
 {{- with get $roles (base .Values.program) }}
 {{- fail (printf "%s is a role now. Set program to beneficiary, and add {%s} to settings." $.Values.program .) }}
@@ -25,6 +46,19 @@
 {{- if or (hasKey $derived $name) (eq $name "cluster") }}
 {{- fail (printf "The chart sets --%s itself. Remove it from settings, and see values.yaml." $name) }}
 {{- end }}
+{{- end }}
+{{- if hasKey .settings "init" }}
+{{- fail "Remove init from settings, and set the value init for the first installation." }}
+{{- end }}
+{{- if and .init (or .restoring .independentReplicas $has.queries_only $has.gateway_only) }}
+{{- fail "init creates an empty log. Query services, gateways and restores need none, so turn it off." }}
+{{- end }}
+{{- $forwards := and $has.queries_only .settings.writes_address (not .settings.writes_ca_file) }}
+{{- if and (or $forwards .settings.upstream_admin .settings.switch_admin) (not .peerSecret) }}
+{{- fail "This release calls another one, so both need the same secret. Set peerSecret to that release's Secret, which is called RELEASE-peer-secret by default." }}
+{{- end }}
+{{- if and $has.behind_proxy .networkPolicy.enabled (not .networkPolicy.clientsFrom) (not .tls.verifyClients) }}
+{{- fail "With behind_proxy, only the proxy may reach the API. Name it in networkPolicy.clientsFrom, or set tls.verifyClients." }}
 {{- end }}
 {{- range .env }}
 {{- if and (hasKey $derived "cluster_zone") (hasSuffix "_CLUSTER_ZONE" .name) }}
@@ -65,8 +99,7 @@
 {{- if .cluster.journal }}
 {{- fail (print "backup.continuous is only for a single instance: a cluster's journal already has every write. " $instead) }}
 {{- end }}
-{{- $on := list "true" "t" "yes" "y" "1" }}
-{{- if or .independentReplicas (has (toString .settings.queries_only | lower) $on) (has (toString .settings.gateway_only | lower) $on) }}
+{{- if or .independentReplicas $has.queries_only $has.gateway_only }}
 {{- fail (print "backup.continuous is not for query services and gateways, which have no log. " $instead) }}
 {{- end }}
 {{- if semverCompare "<1.29.0-0" $.Capabilities.KubeVersion.Version }}

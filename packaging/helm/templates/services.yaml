@@ -24,7 +24,7 @@ metadata:
 spec:
   type: {{ .Values.service.type }}
   selector: {{- include "daybook.selector" . | nindent 4 }}
-  # The admin port is open unless it has roles, so it must not be listed here.
+  # The admin port is for operators, so it is not listed here.
   ports:
     {{- range $name, $port := pick .Values.ports "http" "grpc" }}
     {{- if $port }}

@@ -1,5 +1,4 @@
-{{- $secrets := dict "tls" .Values.tls.secret "cluster" .Values.cluster.tlsSecret "kafka" .Values.kafka.secret -}}
-{{- $_ := set $secrets "admin" .Values.tls.adminSecret -}}
+{{- $isStopped := include "daybook.isStopped" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -7,7 +6,7 @@ metadata:
   labels: {{- include "daybook.labels" . | nindent 4 }}
 spec:
   serviceName: {{ .Release.Name }}-pods
-  replicas: {{ .Values.replicas }}
+  replicas: {{ if .Values.init }}1{{ else }}{{ .Values.replicas }}{{ end }}
   # A pod may need a peer's data to become ready, so none waits for another. Updates still replace one at a time.
   podManagementPolicy: Parallel
   minReadySeconds: {{ .Values.minReadySeconds }}
@@ -30,35 +29,22 @@ spec:
           labelSelector:
             matchLabels: {{- include "daybook.selector" $ | nindent 14 }}
         {{- end }}
-      {{- if and .Values.backup.continuous (not .Values.restoring) }}
+      {{- if .Values.init }}
+      initContainers:
+        - name: init
+          {{- include "daybook.program" . | nindent 10 }}
+      {{- else if and .Values.backup.continuous (not $isStopped) }}
       # Kubernetes stops such a sidecar only after the service has exited, so it uploads the last commits.
       initContainers:
         - restartPolicy: Always
           {{- include "daybook.repositoryContainer" . | nindent 10 }}
       {{- end }}
       containers:
-        {{- if .Values.restoring }}
+        {{- if $isStopped }}
         - {{- include "daybook.restoreContainer" . | nindent 10 }}
         {{- else }}
         - name: service
-          {{- include "daybook.container" . | nindent 10 }}
-          command: [{{ quote .Values.program }}]
-          args:
-            {{- range $settings := list (include "daybook.settings" . | fromYaml) .Values.settings }}
-            {{- range $name, $value := $settings }}
-            - {{ printf "--%s=%s" $name (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
-            {{- end }}
-            {{- end }}
-          env:
-            - name: POD_NAME
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            {{- if and .Values.cluster.journal .Values.cluster.zoneField }}
-            - name: POD_ZONE
-              valueFrom: {fieldRef: {fieldPath: {{ quote .Values.cluster.zoneField }}}}
-            {{- end }}
-            {{- range .Values.env }}
-            - {{ toJson . }}
-            {{- end }}
+          {{- include "daybook.program" . | nindent 10 }}
           ports:
             {{- range $name, $port := .Values.ports }}
             {{- if and $port (or (ne $name "cluster") $.Values.cluster.journal) }}
@@ -76,32 +62,19 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
-          resources: {{ toJson .Values.resources }}
-          # Secrets are mounted without subPath, which would keep renewals from reaching the pod.
-          volumeMounts:
-            - {name: data, mountPath: /data}
-            - {name: tmp, mountPath: /tmp}
-            {{- range $name, $secret := $secrets }}
-            {{- if $secret }}
-            - {name: {{ $name }}, mountPath: /secrets/{{ $name }}, readOnly: true}
-            {{- end }}
-            {{- end }}
-            {{- range .Values.extraVolumeMounts }}
-            - {{ toJson . }}
-            {{- end }}
         {{- range .Values.extraContainers }}
         - {{ toJson . }}
         {{- end }}
         {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
-        {{- if and .Values.backup.repository (or .Values.backup.continuous .Values.restoring) }}
+        {{- if and .Values.backup.repository (or .Values.backup.continuous $isStopped) }}
         {{- include "daybook.repositoryVolumes" . | nindent 8 }}
         {{- end }}
-        {{- if and .Values.backup.claim .Values.restoring }}
+        {{- if and .Values.backup.claim $isStopped }}
         - {name: backup-claim, persistentVolumeClaim: {claimName: {{ quote .Values.backup.claim }}}}
         {{- end }}
-        {{- range $name, $secret := $secrets }}
+        {{- range $name, $secret := include "daybook.secrets" . | fromYaml }}
         {{- if $secret }}
         - name: {{ $name }}
           secret: {secretName: {{ quote $secret }}, defaultMode: 288}  # 0440

@@ -79,6 +79,7 @@ class Run:
         self.partners: list[Partner] = []
         self.disks: dict[Pod, Disk] = {}
         self.pods = [self.add_pod(render(values), number, machine) for number, machine in enumerate(machines)]
+        self.pods[0].init(render(values | {"init": True}))
         self.victim = random.Random(options.seed).choice(self.pods)
         hosts = "".join(f"{self.to_peers.address(pod.machine)} {pod.name}.{POD_DOMAIN}\n" for pod in self.pods)
         (self.volumes / "hosts").write_text(f"{HOST} localhost\n{hosts}", "ascii")

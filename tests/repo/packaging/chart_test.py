@@ -1,5 +1,6 @@
 """The Helm chart refuses wrong values, and a real Kubernetes control plane creates its pods."""
 
+import base64
 import json
 import pathlib
 import re
@@ -23,7 +24,10 @@ def manual_values(without: str = "repository:") -> dict[str, Any]:
     """Merges the manual's examples, which together use every kind of object. Backups have one destination."""
     text = (ROOT / "docs" / "operate" / "kubernetes.md").read_text("utf-8")
     examples = re.findall(r"^```yaml\n(.*?)^```", text, re.DOTALL | re.MULTILINE)
-    return from_yaml("".join(one for one in examples if without not in one))[0]
+    merged: dict[str, Any] = {}
+    for values in from_yaml("\n---\n".join(one for one in examples if without not in one)):
+        merged |= values
+    return merged
 
 
 class ValuesTest(unittest.TestCase):
@@ -49,6 +53,10 @@ class ValuesTest(unittest.TestCase):
             "query services": {"backup": CONTINUOUS, "settings": {"queries_only": True}},
             "and gateways": {"backup": CONTINUOUS, "independentReplicas": True},
             "have no log": {"backup": CONTINUOUS, "settings": {"gateway_only": True}},
+            "value init": {"settings": {"init": True}},
+            "need none": {"init": True, "settings": {"queries_only": True}},
+            "same secret": {"settings": {"queries_only": True, "writes_address": "orders-0.orders-pods:9097"}},
+            "clientsFrom": {"settings": {"behind_proxy": True}},
             "restoring": {"restoring": True, "replicas": 0},
         }
         for text, values in mistakes.items():
@@ -67,11 +75,30 @@ class ValuesTest(unittest.TestCase):
         self.assertEqual([one["name"] for one in pod.get("initContainers", []) + pod["containers"]], ["restore"])
         self.assertTrue(objects["CronJob/accounts-backup"]["spec"]["suspend"])
 
-    def test_the_backup_job_gets_its_token(self) -> None:
-        job = render({"backup": {"claim": "c", "tokenSecret": "s"}})["CronJob/accounts-backup"]
-        pod = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]
-        self.assertIn("--token_file=/token/token", pod["containers"][0]["args"])
-        self.assertIn({"name": "token", "secret": {"secretName": "s"}}, pod["volumes"])
+    def test_only_init_creates_a_log_and_it_runs_no_service(self) -> None:
+        values = {"replicas": 3, "cluster": {"journal": "j"}, "kafka": {"brokers": "k:1"}, "backup": {"claim": "c"}}
+        usual, first = render(values), render(values | {"init": True})
+        self.assertNotIn("--init", str(usual))
+        [service] = usual["StatefulSet/accounts"]["spec"]["template"]["spec"]["containers"]
+        pods = first["StatefulSet/accounts"]["spec"]
+        [init], [waiting] = (pods["template"]["spec"][kind] for kind in ("initContainers", "containers"))
+        self.assertEqual(init["args"], [*service["args"], "--init"])
+        self.assertEqual((init["env"], init["volumeMounts"]), (service["env"], service["volumeMounts"]))
+        self.assertEqual((pods["replicas"], waiting["command"][0]), (1, "sh"))
+        self.assertTrue(first["CronJob/accounts-backup"]["spec"]["suspend"])
+
+    def test_the_service_and_every_backup_get_the_same_secret(self) -> None:
+        for backup, given in (({"claim": "c"}, ""), (REPOSITORY, ""), (CONTINUOUS | {"claim": "c"}, "ours")):
+            objects = render({"backup": backup, "peerSecret": given})
+            self.assertEqual("Secret/accounts-peer-secret" in objects, not given)
+            job = objects["CronJob/accounts-backup"]["spec"]["jobTemplate"]
+            for pod in (one["spec"]["template"]["spec"] for one in (objects["StatefulSet/accounts"], job)):
+                [volume] = [one for one in pod["volumes"] if one["name"] == "peer"]
+                self.assertEqual(volume["secret"]["secretName"], given or "accounts-peer-secret")
+                for container in pod.get("initContainers", []) + pod["containers"]:
+                    self.assertIn("--peer_secret_file=/secrets/peer/secret", container["args"])
+                    self.assertIn({"name": "peer", "mountPath": "/secrets/peer", "readOnly": True},
+                                  container["volumeMounts"])
 
     def test_every_client_of_the_admin_port_follows_its_tls(self) -> None:
         objects = render(manual_values() | {"tls": {"adminSecret": "s"}})
@@ -90,10 +117,12 @@ class ValuesTest(unittest.TestCase):
 
     def test_a_program_gets_only_the_settings_that_it_has(self) -> None:
         objects = render({"ports": {"http": 0, "grpc": 0}, "settings": {"in_flight_max": 2000000, "must_exist": False}})
-        self.assertEqual(set(objects), {"StatefulSet/accounts", "Service/accounts-pods", "NetworkPolicy/accounts"})
+        self.assertEqual(set(objects), {"StatefulSet/accounts", "Service/accounts-pods", "NetworkPolicy/accounts",
+                                        "Secret/accounts-peer-secret"})
         self.assertEqual(objects["StatefulSet/accounts"]["spec"]["template"]["spec"]["containers"][0]["args"],
-                         ["--admin_address=0.0.0.0:9091", "--data_dir=/data/service", "--shutdown_delay=10s",
-                          "--wait_for_data=true", "--in_flight_max=2000000", "--must_exist=false"])
+                         ["--admin_address=0.0.0.0:9091", "--data_dir=/data/service",
+                          "--peer_secret_file=/secrets/peer/secret", "--shutdown_delay=10s", "--wait_for_data=true",
+                          "--in_flight_max=2000000", "--must_exist=false"])
 
     def test_a_cluster_gets_the_zone_of_its_pod(self) -> None:
         cluster = {"cluster": {"journal": "j"}, "kafka": {"brokers": "k:1"}}
@@ -165,7 +194,7 @@ class ControlPlaneTest(unittest.TestCase):
         earlier = shutil.copytree(CHART, self.home / "earlier")
         (earlier / "templates/checks.yaml").unlink()
         for file, old, new in (("values.yaml", "\nsettings:", '\nedition: auto\nenvPrefix: ""\nsettings:'),
-                               ("templates/statefulset.yaml", "args:\n", "args:\n            - --edition=2027\n")):
+                               ("templates/_program.tpl", "args:\n", "args:\n  - --edition=2027\n")):
             (earlier / file).write_text((earlier / file).read_text("utf-8").replace(old, new), "utf-8")
         upgrade = ("--reuse-values", "--set=image=accounts.invalid/accounts:2")
         self.assertIn("--edition", deploy("usual", chart=earlier))
@@ -178,16 +207,34 @@ class ControlPlaneTest(unittest.TestCase):
             deploy("lenient", *upgrade)
         self.assertNotIn("edition", deploy("lenient", *upgrade, "--set=edition=auto"))
 
+    def test_a_plaintext_cluster_rolls_twice_and_keeps_its_secret(self) -> None:
+        values = SINGLE | {"replicas": 2, "cluster": {"journal": "j"}, "kafka": {"brokers": "k:1"}}
+        earlier = shutil.copytree(CHART, self.home / "earlier")
+        (earlier / "templates/peer-secret.yaml").unlink()
+        helpers = earlier / "templates/_helpers.tpl"
+        helpers.write_text(re.sub("peer_secret_file: .*\n", "", helpers.read_text("utf-8")), "utf-8")
+        kubernetes.helm(self.home, "install", RELEASE, earlier, "--namespace", NAMESPACE, values=values)
+        pods = f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/{RELEASE}"
+        wait_for(lambda: self.api.call("GET", pods)["status"]["replicas"] == 2, "the earlier release has pods")
+        with self.assertRaisesRegex(Problem, "accept_peers_without_secret=true"):
+            self.install(RELEASE, values)
+        self.install(RELEASE, values | {"settings": {"accept_peers_without_secret": True}})
+        secret = self.api.call("GET", f"{CORE}/secrets/accounts-peer-secret")["data"]
+        self.assertEqual(len(base64.b64decode(secret["secret"])), 48)
+        self.install(RELEASE, values)
+        self.assertEqual(self.api.call("GET", f"{CORE}/secrets/accounts-peer-secret")["data"], secret)
+
     def test_a_restricted_namespace_admits_a_single_service_and_a_cluster(self) -> None:
         self.install("single", SINGLE)
-        secured = SINGLE | {"backup": CONTINUOUS | {"claim": "c", "tokenSecret": "s"}, "tls": {"adminSecret": "s"}}
+        secured = SINGLE | {"backup": CONTINUOUS | {"claim": "c"}, "tls": {"adminSecret": "s"}}
         self.install("followed", secured)
+        self.install("new", secured | {"init": True})
         self.install("restored", secured | {"restoring": True})
         self.install(RELEASE, manual_values(without="claim:"))
         self.start_backup("remote")
         self.install(RELEASE, manual_values())
         backup = self.start_backup("local")
-        wait_for(lambda: len(self.pods({})) == 8, "six instances and two backups have pods")
+        wait_for(lambda: len(self.pods({})) == 9, "seven instances and two backups have pods")
         sidecar = self.api.call("GET", f"{CORE}/pods/followed-0")["spec"]["initContainers"][0]
         self.assertEqual(sidecar["restartPolicy"], "Always")
 

@@ -64,6 +64,12 @@ def parse(text: str) -> Any:
     return parsed
 
 
+def composed_services() -> dict[str, Any]:
+    """Those that keep running."""
+    services = parse((CONTAINER / "compose.yaml").read_text("utf-8"))["services"]
+    return {name: service for name, service in services.items() if name != "secret"}
+
+
 class ContainerTest(unittest.TestCase):
     def check_command(self, command: list[str]) -> dict[str, str]:
         known, flags = help_of(command[0]), flags_of(command)
@@ -108,7 +114,7 @@ class ContainerTest(unittest.TestCase):
             self.assertEqual([file for file in installed if not pathlib.Path(file).exists()], [], "cpack needs these")
 
     def test_a_profile_starts_only_its_own_services_and_they_survive_a_reboot(self) -> None:
-        services = parse((CONTAINER / "compose.yaml").read_text("utf-8"))["services"]
+        services = composed_services()
         self.assertEqual({name: service.get("profiles") for name, service in services.items()},
                          {name: ["single" if name == "beneficiary" else "topics"] for name in services})
         self.assertEqual({service["restart"] for service in services.values()}, {"unless-stopped"})
@@ -116,13 +122,14 @@ class ContainerTest(unittest.TestCase):
     def test_the_composed_services_have_the_flags_ports_and_volumes_that_they_use(self) -> None:
         compose = parse((CONTAINER / "compose.yaml").read_text("utf-8"))
         published: list[str] = []
-        for name, service in compose["services"].items():
+        for name, service in composed_services().items():
             with self.subTest(name):
                 flags = self.check_command(service["command"])
                 ports = dict(port.rsplit(":", 1)[::-1] for port in service["ports"])
                 self.assertEqual(set(ports), ports_of(flags))
                 admin = flags["admin_address"].rsplit(":", 1)[1]
                 self.assertTrue(ports[admin].startswith("127.0.0.1:"), "operators' pages are for this machine")
+                self.assertEqual([one for one in ports.values() if "127.0.0.1" not in one], [], "by default")
                 published += [outside.rsplit(":", 1)[-1] for outside in ports.values()]
                 volume, path = service["volumes"][0].split(":")
                 self.assertEqual(path, flags["data_dir"])
@@ -133,6 +140,37 @@ class ContainerTest(unittest.TestCase):
         query = compose["services"]["query"]
         self.assertEqual(flags_of(compose["services"]["switch"]["command"])["daybook_address"],
                          f"query:{flags_of(query['command'])['http_address'].rsplit(':', 1)[1]}")
+
+    def test_the_composed_services_need_a_decision_and_a_log_and_share_one_generated_secret(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+        def run(command: list[str], variables: dict[str, str]) -> subprocess.CompletedProcess[str]:
+            """For starts that are refused. Only the admin port opens before that, so it is moved to loopback."""
+            words = [re.sub(r"\$\{\w+:-(.*)\}", r"\1", word).replace("/secrets", str(folder))
+                     .replace("/data", f"{folder}/data") for word in command]
+            words = [re.sub(r"(?<=admin_address=).*", "127.0.0.1:0", word) for word in words]
+            return subprocess.run(words, env={"PATH": f"{PROGRAMS}:/usr/bin:/bin"} | variables, capture_output=True,
+                                  text=True, timeout=60, check=False)
+
+        generate = parse((CONTAINER / "compose.yaml").read_text("utf-8"))["services"]["secret"]["command"]
+        secrets = set()
+        for _ in range(2):
+            self.assertEqual(run(generate, {}).returncode, 0)
+            secrets.add((folder / "peer").read_text("ascii"))
+        self.assertRegex(" ".join(secrets), r"\A[0-9a-f]{64}\Z")
+        services = composed_services()
+        for service in services.values():
+            self.assertIn("--peer_secret_file=/secrets/peer", service["command"])
+            self.assertIn("secrets:/secrets:ro", service["volumes"])
+            self.assertEqual(service["depends_on"], {"secret": {"condition": "service_completed_successfully"}})
+        choices = (CONTAINER / "access.env").read_text("utf-8")
+        self.assertNotRegex(choices, r"(?m)^\w")
+        for prefix, name in re.findall(r"(?m)^#(BENEFICIARY|SWITCH)_(\w+)=", choices):
+            self.assertIn(name.lower(), help_of("beneficiary-switch" if prefix == "SWITCH" else "beneficiary"))
+        for name in ("beneficiary", "switch"):
+            self.assertIn("--behind_proxy", run(services[name]["command"], {}).stderr)
+        proxy = dict(re.findall(r"(?m)^#(\w+)=(.*)", choices.rpartition("\n\n")[2]))
+        self.assertRegex(run(services["beneficiary"]["command"], proxy).stderr, "there is no data in .*--init")
 
 
 class AptTest(unittest.TestCase):

@@ -112,7 +112,8 @@ class ImagesTest(unittest.TestCase):
 
     def check_image(self, image, readme, *flags):
         with buildah.container(image, {"/sample": FIXTURES / "sample"}) as container:
-            command = [*container.configuration()["Cmd"], *flags]
+            command = [*container.configuration()["Cmd"], "--open_access", *flags]
+            container.shell(f"{command[0]} --data_dir=/data --init")
             with serving(container, command) as service:
                 first = service.send(readme)
                 backup = ("daybook", "backup", "127.0.0.1:9091", "rclone::local:/tmp/backups", "--init")
@@ -121,7 +122,7 @@ class ImagesTest(unittest.TestCase):
             self.assertNotEqual(user, "0")
             self.assertEqual(owners, [user])
             container.shell("daybook verify rclone::local:/tmp/backups")
-            with serving(container, [*command, "--must_exist"]) as service:
+            with serving(container, command) as service:
                 again = service.send(readme)
         [retried] = [request for request in first if "Idempotency-Key" in request]
         self.assertEqual(again[retried], first[retried], data_fault("a retry after a restart has another response"))

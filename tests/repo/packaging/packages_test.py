@@ -32,6 +32,7 @@ PROGRAMS = ["beneficiary", "beneficiary-switch"]
 ROLES = ["beneficiary-command", "beneficiary-gateway", "beneficiary-query"]
 SERVICES = PROGRAMS + ROLES
 BACKUPS = ["beneficiary-backup", "beneficiary-command-backup"]
+INITS = ["beneficiary-init", "beneficiary-command-init", "beneficiary-switch-init"]
 WITHOUT_SERVICE = {"daybook", "libdaybook-dev"}
 RELEASE = ("env", f"PYTHONPATH={ROOT}", sys.executable, f"{ROOT}/packaging/release.py")
 SETTING = re.compile(r"^#?(\w+) = (.+)$", re.MULTILINE)
@@ -113,7 +114,7 @@ class PackagesTest(unittest.TestCase):
 
     def test_the_packaged_chart_renders_as_its_sources_do(self) -> None:
         [packaged] = self.release.glob("daybook-*.tgz")
-        values = chart.SINGLE | {"monitoring": {"podMonitor": True, "prometheusRule": True},
+        values = chart.SINGLE | {"peerSecret": "ours", "monitoring": {"podMonitor": True, "prometheusRule": True},
                                  "networkPolicy": {"adminFrom": [{"podSelector": {}}]}}
         rendered = [kubernetes.helm(self.root.parent, "template", "accounts", one, values=values)
                     for one in (packaged, chart.CHART)]
@@ -180,7 +181,7 @@ class PackagesTest(unittest.TestCase):
         units = self.root / "usr/lib/systemd/system"
         for target in pathlib.Path("/usr/lib/systemd/system").glob("*.target"):
             shutil.copy(target, units)
-        names = [f"{service}.service" for service in SERVICES + BACKUPS]
+        names = [f"{service}.service" for service in SERVICES + BACKUPS + INITS]
         said = run("systemd-analyze", "verify", "--man=no", f"--root={self.root}", *names)
         self.assertEqual(said, "")
 
@@ -200,6 +201,10 @@ class PackagesTest(unittest.TestCase):
                 edges = [f"--{name}=127.0.0.1:0" for name in self.settings(service)
                          if name in ("http_address", "grpc_address", "admin_address")]
                 data = f"--data_dir={self.root}{self.settings(service)['data_dir']}"
+                pathlib.Path(data.partition("=")[2]).mkdir(mode=0o700, parents=True)  # as StateDirectory does
+                with self.assertRaisesRegex(AssertionError, "there is no data in .*--init"):
+                    run(*self.command(service), data, *edges)
+                run(*self.command(f"{service}-init"), data)
                 with subprocess.Popen([*self.command(service), data, *edges], stderr=subprocess.PIPE,
                                       text=True) as process:
                     assert process.stderr is not None
@@ -238,9 +243,21 @@ class PackagesTest(unittest.TestCase):
         commands = [self.backup_command("beneficiary", ADMIN_ADDRESS=admin, REPOSITORY=f"{repository} --init"),
                     [*self.command("beneficiary"), "--continuous_backup", f"--data_dir={self.root.parent}/followed",
                      f"--admin_address={admin}", f"--http_address={HOST}:0", f"--grpc_address={HOST}:0"]]
+        run(*commands[1], "--init")
         for command in commands:
             self.addCleanup(self.enterContext(subprocess.Popen(command)).terminate)
         wait_for(lambda: list(repository.glob("backups/*.json")), "a base backup is stored")
+
+    def test_each_service_with_its_own_data_has_a_unit_that_creates_it_and_cannot_be_enabled(self) -> None:
+        units = [file.stem for file in (self.root / "usr/lib/systemd/system").glob("*-init.service")]
+        self.assertCountEqual(units, INITS + [f"{name}-init" for name in ("daybook-archive", "daybook-tables")
+                                              if name in self.packages])
+        for init in units:
+            service = init.removesuffix("-init")
+            self.assertEqual([word for word in self.command(init) if word != "--init"], self.command(service))
+            for name in ("User", "StateDirectory", "EnvironmentFile"):
+                self.assertEqual(self.unit(init)[name], self.unit(service)[name])
+            self.assertRaises(KeyError, self.unit, init, "Install")
 
     def test_each_integration_has_its_own_package_user_and_settings(self) -> None:
         for name in self.packages.keys() - {"beneficiary", *WITHOUT_SERVICE}:

@@ -4,6 +4,7 @@ Arguments and probes are the rendered ones. Only the places differ: hosts become
 and volumes are folders.
 """
 
+import base64
 import contextlib
 import http.client
 import json
@@ -27,8 +28,8 @@ def cluster_values(brokers: str, partner_url: str) -> dict[str, Any]:
     return {"replicas": 3, "cluster": {"journal": "accounts.journal", "tlsSecret": "certificate"},
             "tls": {"secret": "certificate"}, "kafka": {"brokers": brokers}, "backup": {"claim": "backups"},
             "shutdownDelaySeconds": 3,
-            "settings": {"cluster_replication": 1, "cluster_partitions": 3, "open_access": True,
-                         "validator_url": partner_url, "bank_url": partner_url}}
+            "settings": {"cluster_replication": 1, "cluster_partitions": 3, "cluster_retention": "21d",
+                         "open_access": True, "validator_url": partner_url, "bank_url": partner_url}}
 
 
 def renew_certificate(volumes: pathlib.Path, names: str = tls.SERVER_NAMES) -> bytes:
@@ -58,6 +59,9 @@ class Pod:
         self.log = volumes / f"{self.name}.log"
         self.child: subprocess.Popen[bytes] | None = None
         self.tls = ssl.create_default_context(cafile=volumes / "authority" / "ca.pem")
+        # Like Helm, it keeps the secret of the first rendering.
+        if not (secret := self._folder(self.spec, "peer") / "secret").exists():
+            secret.write_bytes(base64.b64decode(objects[f"Secret/{RELEASE}-peer-secret"]["data"]["secret"]))
 
     def _folder(self, spec: Any, name: str) -> pathlib.Path:
         volume: Any = next((one for one in spec["volumes"] if one["name"] == name), {})
@@ -89,6 +93,11 @@ class Pod:
 
     def start(self) -> None:
         self.child = process.start(self._command(self.program, self.spec, self.container), self.log, attached=True)
+
+    def init(self, objects: dict[str, Any]) -> None:
+        """Runs the init container of this release's rendering with the value `init`."""
+        spec = objects[f"StatefulSet/{RELEASE}"]["spec"]["template"]["spec"]
+        run_program(*self._command(self.program, spec, spec["initContainers"][0]))
 
     def start_sidecar(self, tool: str) -> subprocess.Popen[bytes]:
         return process.start(self._command(tool, self.spec, self.spec["initContainers"][0]), self.log, attached=True)

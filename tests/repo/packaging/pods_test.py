@@ -92,6 +92,7 @@ class PodsTest(unittest.TestCase):
 
     def test_a_backup_and_a_rolling_restart_with_new_certificates_fail_no_request(self) -> None:
         objects = render(self.values)
+        Pod(objects, 0, ACCOUNTS, self.volumes).init(render(self.values | {"init": True}))
         pods = [self.start(objects, number) for number in range(3)]
         for pod in pods:
             self.route_when_ready(pod)
@@ -128,10 +129,7 @@ class RepositoryTest(unittest.TestCase):
         partner = Partner()
         self.addCleanup(partner.close)
         self.values = {"tls": {"secret": "certificate"}, "shutdownDelaySeconds": 0,
-                       "extraVolumes": [{"name": "safe", "persistentVolumeClaim": {"claimName": "safe"}}],
-                       "extraVolumeMounts": [{"name": "safe", "mountPath": "/safe"}],
-                       "settings": {"open_access": True, "validator_url": partner.url, "bank_url": partner.url,
-                                    "erasure_register": "/safe/erasures"}}
+                       "settings": {"open_access": True, "validator_url": partner.url, "bank_url": partner.url}}
 
     def pod(self, **values: Any) -> Pod:
         pod = Pod(render(self.values | values), 0, ACCOUNTS, self.volumes)
@@ -140,6 +138,7 @@ class RepositoryTest(unittest.TestCase):
 
     def test_the_sidecar_uploads_the_last_write_and_the_job_continues_after_a_restore(self) -> None:
         pod = self.pod(backup=CONTINUOUS | {"init": True})
+        pod.init(render(self.values | {"init": True}))
         sidecar = self.enterContext(pod.start_sidecar(TOOL))
         self.addCleanup(sidecar.kill)
         pod.start()
@@ -150,9 +149,8 @@ class RepositoryTest(unittest.TestCase):
         self.assertEqual(sidecar.wait(30), 0, process.tail(pod.log))
 
         restoring = self.pod(backup=CONTINUOUS, restoring=True)
-        restoring.execute("rm", "--recursive", "/data/service", "/safe/erasures")
-        restoring.execute(TOOL, "restore", "rclone:vault:accounts", "/data/service",
-                          "--erasure_register=/safe/erasures")
+        restoring.execute("rm", "--recursive", "/data/service")
+        restoring.execute(TOOL, "restore", "rclone:vault:accounts", "/data/service")
         pod = self.pod(backup=REPOSITORY)
         pod.start()
         wait_for(lambda: pod.probe("readiness") == 200 and pod.holders() == {"last"}, "the last write is restored")

@@ -16,7 +16,7 @@ class ScratchSystem:
         self.etc = root / "etc/beneficiary"
         (root / "var/lib/dpkg").mkdir(parents=True)
         (root / "stubs").mkdir()
-        for program in ("adduser", "systemctl", "deb-systemd-invoke"):
+        for program in ("adduser", "chown", "systemctl", "deb-systemd-invoke"):
             (root / "stubs" / program).symlink_to("/bin/true")
 
     def dpkg(self, *arguments: str | pathlib.Path) -> str:

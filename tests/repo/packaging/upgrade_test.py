@@ -40,7 +40,7 @@ class UpgradeTest(unittest.TestCase):
         return (self.etc / name).read_text("utf-8")
 
     def files(self) -> dict[str, str]:
-        return {file.name: self.read(file.name) for file in self.etc.iterdir()}
+        return {file.name: self.read(file.name) for file in self.etc.iterdir() if file.name != "peer-secret"}
 
     def test_an_unmodified_installation_becomes_like_a_new_one(self) -> None:
         self.assertIn("GATEWAY_EDITION=2027", self.read("beneficiary-gateway.edition"))
@@ -50,6 +50,18 @@ class UpgradeTest(unittest.TestCase):
         self.system.dpkg("--purge", "beneficiary")
         self.assertNotRegex(self.upgrade(), "strict|Updated")
         self.assertEqual(self.files(), shipped)
+
+    def test_a_private_secret_is_generated_once_and_a_purge_removes_it(self) -> None:
+        self.assertIn("No service was restarted", self.upgrade())
+        secret = self.read("peer-secret")
+        self.assertRegex(secret, r"\A[0-9a-f]{64}\Z")
+        self.assertEqual(stat.S_IMODE((self.etc / "peer-secret").stat().st_mode), 0o640)
+        self.assertNotRegex(self.upgrade("0.6.1"), f"restarted|{secret}")
+        self.assertEqual(self.read("peer-secret"), secret)
+        self.system.dpkg("--purge", "beneficiary")
+        self.assertFalse((self.etc / "peer-secret").exists())
+        self.upgrade()
+        self.assertNotEqual(self.read("peer-secret"), secret)
 
     def test_modified_settings_lose_only_the_removed_ones(self) -> None:
         kept = {file.name: file.read_text("utf-8") + "log_level = debug\n" for file in self.etc.glob("*.conf")}

@@ -58,6 +58,7 @@ if(NOT TARGET daybook_tool)
   return()
 endif()
 promise_test(system kept_accounts_test $<TARGET_FILE:accounts> $<TARGET_FILE:daybook_tool>)
+set_tests_properties(promise.kept_accounts_test PROPERTIES ENVIRONMENT SST_DUMP=$<TARGET_FILE:sst_dump>)
 promise_test(system kept_transfers_test $<TARGET_FILE:transfers> $<TARGET_FILE:daybook_tool>)
 promise_test(stack kept_replicas_test $<TARGET_FILE:accounts> $<TARGET_FILE:daybook_tool>)
 set_tests_properties(promise.kept_replicas_test

@@ -16,6 +16,7 @@ from tests.data_fault import data_fault
 from tests.repo.promise import kept
 from tests.repo.promise.keyed_partner import KeyedPartner
 from tests.system.service import Service
+from tests.system.traces import files_with
 
 ACCOUNTS = DAYBOOK = ""
 KEPT = "0.3.0/accounts"
@@ -30,7 +31,8 @@ EFFECTS = {"ledger-pending": [OPEN, CLOSE], "card-pending": [ISSUE, CANCEL, CLOS
 # While the partner is down, only a timeout changes an account.
 TIMING_OUT = [IDS[name] for name in ("validation-pending", "ledger-pending", "card-pending")]
 PROBLEM = "urn:daybook:problem:"
-ERASED = "(?i)varnhope|tellwater"  # the holders of erased-swept and erased-pending
+ERASED_NAMES = ("varnhope", "tellwater")  # the holders of erased-swept and erased-pending
+ERASED = "(?i)" + "|".join(ERASED_NAMES)
 
 
 class AccountsCase(kept.KeptTest):
@@ -75,6 +77,9 @@ class Release3Test(AccountsCase):
         self.assertEqual((status, problem.get("type")), (409, f"{PROBLEM}email-taken"),
                          data_fault("an address is not unique"))
 
+    def files_with_erased(self):
+        return [file for name in ERASED_NAMES for file in files_with(name, self.folder / "data")]
+
     def test_sagas_finish_and_the_sweep_erases(self):
         service = self.start("data")
         pending = {tuple(call) for name, call in FACTS["pending_calls"].items() if name in EFFECTS}
@@ -94,10 +99,10 @@ class Release3Test(AccountsCase):
         self.assert_eventually(
             lambda: self.account(service, "validation-pending")["status"] in ("STATUS_VALIDATED", "STATUS_REJECTED"),
             True)
-        log = (DAYBOOK, "events", f"127.0.0.1:{service.ports['admin']}")
-        self.assertRegex(self.run_tool(*log), ERASED)
+        self.assertNotRegex(self.run_tool(DAYBOOK, "events", f"127.0.0.1:{service.ports['admin']}"), ERASED)
+        self.assertNotEqual(self.files_with_erased(), [])
         self.sweep(service)
-        self.assertNotRegex(self.run_tool(*log), ERASED)
+        self.assertEqual(self.files_with_erased(), [], data_fault("erased data is left in files"))
         self.assertEqual(service.stop(), 0)
         self.assertEqual(effects(), EFFECTS, data_fault("a step took effect again"))
         self.run_tool(DAYBOOK, "verify", self.folder / "data")

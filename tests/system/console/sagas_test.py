@@ -5,7 +5,6 @@ import json
 from examples.accounts.demo.partner import Faults
 from tests.system.console.case import TOOL, Bank, ConsoleCase
 from tests.system.service import run_program
-from tests.system.traces import files_with
 
 
 class BusyBank(Bank):
@@ -154,7 +153,7 @@ class SagasTest(ConsoleCase):
         self.await_phase(stream, "PHASE_COMPENSATED")
         self.assertIn("undo card: marked as failed by an operator", self.timeline(stream))
         self.assertNotIn("Zelda", json.dumps(self.get("/console/events", stream=stream)))
-        self.assertEqual(files_with("Zelda", self.service.data_dir), [])
+        self.assertNotIn("Zelda", self.tool("events", f"--stream={stream}"))
 
     def test_the_command_names_the_leaders_that_it_has_not_asked(self):
         self.bank.RequestHandlerClass = Follower

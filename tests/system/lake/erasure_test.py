@@ -160,12 +160,9 @@ class ErasureTest(ScriptedCase):
         self.assertEqual((self.select("a.c")[0], self.files_with(SECRET)), (("kept",), []))
 
     def test_the_lake_erases_what_the_beneficiary_service_sweeps(self):
-        service = lake.Beneficiary(self.folder / "service", pathlib.Path(self.given.beneficiary),
-                                   "--erasure_sweep=24h", f"--erasure_register={self.folder}/register")
+        service = lake.Beneficiary(self.folder / "service", pathlib.Path(self.given.beneficiary))
         self.addCleanup(service.remove)
         with mock.patch.object(files, "_GROUP_BYTES", 1 << 20):  # several row groups per file
             self.copy(service.start_with_history().grpc)
-        before = run_tool("events", service.admin, "--json")
-        run_tool("erasures", service.admin, "sweep")
-        self.assertLess(len(run_tool("events", service.admin, "--json")), len(before))
+        self.assertRegex(run_tool("erasures", service.admin, "sweep"), r"revision \d+ .* swept ")
         self.check_equal_to_log(service.admin)

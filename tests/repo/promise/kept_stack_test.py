@@ -13,11 +13,10 @@ import sys
 import unittest
 
 from stack import python, records
-from stack.daybook import with_retentions
 from tests import FIXTURES, ROOT
 from tests.data_fault import data_fault
 from tests.repo.promise import kept
-from tests.system.service import Service
+from tests.system.service import Service, run_program
 
 BENEFICIARY = ""
 # By the names of their folders.
@@ -99,9 +98,7 @@ class StackTest(kept.KeptTest):
         def assert_refused(lost):
             flags = [flag for flag in ROLES["beneficiary-command"] if flag != f"--{lost}"]
             command = [BENEFICIARY, f"--data_dir={data_dir}", "--admin_address=127.0.0.1:0", brokers, *flags]
-            done = subprocess.run(with_retentions(command), capture_output=True, text=True, timeout=60)
-            self.assertEqual(done.returncode, 1, done.stderr)
-            self.assertIn(f"--drop_roles={lost}", done.stderr)
+            self.assertIn(f"--drop_roles={lost}", run_program(*command, code=1).stderr)
             return flags
 
         assert_refused("publish_events")

@@ -94,6 +94,11 @@ class ProcessTest(unittest.TestCase):
             self.assertEqual(done.returncode, 1, (flags, done.stderr))
             self.assertIn(told, done.stderr)
 
+    def test_no_refusal_advises_opening_its_personal_data_to_everyone(self):
+        done = run(f"--data_dir={self.data_dir}", "--http_address=0.0.0.0:0")
+        self.assertRegex(done.stderr, "beyond loopback.*--behind_proxy")
+        self.assertNotIn("--open_access", done.stderr)
+
     def test_a_second_process_on_the_directory_exits_at_once_and_says_why(self):
         with Service(BINARY, self.data_dir) as first:
             done = run(f"--data_dir={self.data_dir}", "--http_address=127.0.0.1:0")

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/access/condition.h"
 #include "daybook/app/internal/access/exposures.h"
+#include "daybook/app/internal/startup/erasure_rule.h"
 #include "daybook/app/ports.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/log.h"
@@ -102,8 +103,9 @@ absl::Status CheckPorts(const ServiceParts& parts, const std::vector<std::shared
   const auto needs_role = [](const Requirements& subscribers) { return !subscribers.roles.empty(); };
   const char* const step = parts.authentication ? "Turn authentication on, as with --oidc_issuer,"
                                                 : "Call app.Authenticate(auth::Oidc()) and set --oidc_issuer";
-  return CheckApiPorts(edges,
-                       {step, DeclaresRules(parts) || std::ranges::any_of(SubscriptionsOf(extensions), needs_role)});
+  const bool has_rules = DeclaresRules(parts) || std::ranges::any_of(SubscriptionsOf(extensions), needs_role);
+  // Handwritten routes can have rules that the app does not know, and personal data is never public.
+  return CheckApiPorts(edges, {step, has_rules || HasPersonalData(parts.aggregates)});
 }
 
 bool DeclaresRules(const ServiceParts& parts) { return !parts.owner_field.empty() || DeclaresRoles(parts); }

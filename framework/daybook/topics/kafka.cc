@@ -7,6 +7,7 @@
 
 #include "daybook/app/app.h"
 #include "daybook/app/internal/startup/erasure_rule.h"
+#include "daybook/app/internal/upgrade/upgrade_planner.h"
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -59,8 +60,8 @@ bool IsQueryDirectory(const std::string& data_dir) {
          app::HasLog({.path = data_dir}, store::internal::kReadModelsFolder);
 }
 
-absl::StatusOr<internal::TopicRoles> ReadTopicRoles(const bus::KafkaOptions& kafka) {
-  internal::TopicRoles roles = {.dropped = FlagValue(FLAGS_drop_roles), .has_brokers = !kafka.brokers.empty()};
+absl::StatusOr<internal::TopicRoles> ReadTopicRoles() {
+  internal::TopicRoles roles = {.dropped = FlagValue(FLAGS_drop_roles)};
   if (FlagValue(FLAGS_consume_commands)) roles.active.emplace_back(internal::kConsumerRole);
   if (FlagValue(FLAGS_publish_events)) roles.active.emplace_back(internal::kPublisherRole);
   for (const std::string& role : roles.dropped) {
@@ -74,7 +75,9 @@ absl::StatusOr<internal::TopicRoles> ReadTopicRoles(const bus::KafkaOptions& kaf
   return roles;
 }
 
-class KafkaExtension final : public app::Extension, public app::internal::TopicWriter {
+class KafkaExtension final : public app::Extension,
+                             public app::internal::TopicWriter,
+                             public app::internal::UpgradePlanner {
  public:
   explicit KafkaExtension(KafkaTopics topics) : topics_(std::move(topics)) {}
 
@@ -90,14 +93,21 @@ class KafkaExtension final : public app::Extension, public app::internal::TopicW
     DAYBOOK_RETURN_IF_ERROR(internal::ProtectWrites(settings.edges, settings_.role.writes));
     is_gateway_ = settings.roles.Has(app::internal::ProcessRole::kGateway);
     query_.reset();
-    data_dir_ = settings.queries_only ? "" : settings.data_dir;
-    DAYBOOK_ASSIGN_OR_RETURN(roles_, ReadTopicRoles(settings_.kafka));
+    data_dir_ = settings.plan_upgrade.empty() ? settings.data_dir : settings.plan_upgrade;
+    if (settings.queries_only) data_dir_.clear();
+    DAYBOOK_ASSIGN_OR_RETURN(roles_, ReadTopicRoles());
     return settings.queries_only ? ReadQuerySide(settings) : ReadCommandSide(settings);
   }
 
   std::vector<Retention> UnchosenRetentions() const override {
     if (query_ || is_gateway_) return {};
     return internal::UnchosenRetentions(settings_.role.stages);
+  }
+
+  absl::StatusOr<app::internal::Findings> PlanUpgrade(const app::internal::ServiceParts& /*parts*/) override {
+    const absl::Status checked = internal::CheckRecordedRoles(data_dir_, roles_);
+    if (checked.ok()) return app::internal::Findings();
+    return app::internal::Findings{{app::internal::Finding::Action::kRefuse, std::string(checked.message())}};
   }
 
   std::optional<absl::Status> RunInstead(const App& app, const app::Settings& settings) override {

@@ -99,8 +99,11 @@ class StackTest(kept.KeptTest):
             flags = [flag for flag in ROLES["beneficiary-command"] if flag != f"--{lost}"]
             command = [BENEFICIARY, f"--data_dir={data_dir}", "--admin_address=127.0.0.1:0", brokers, *flags]
             self.assertIn(f"--drop_roles={lost}", run_program(*command, code=1).stderr)
+            self.assertIn(f"--drop_roles={lost}", run_program(*command, f"--plan_upgrade={data_dir}", code=1).stdout)
             return flags
 
+        without_kafka = run_program(BENEFICIARY, f"--data_dir={data_dir}", "--admin_address=127.0.0.1:0", code=1)
+        self.assertIn("--drop_roles=consume_commands,publish_events", without_kafka.stderr)
         assert_refused("publish_events")
         assert_refused("consume_commands")
         self.assertEqual(self.start("beneficiary-command").stop(), 0)

@@ -368,9 +368,9 @@ TEST(RecordedRolesTest, ARoleEndsOnlyOnRequest) {
   using topics::internal::CheckRecordedRoles;
   const testing::TemporaryDirectory directory;
   const std::string path = directory.path();
-  ASSERT_EQ(topics::internal::RecordRoles(path, {{"consume_commands", "publish_events"}, {}, true}), absl::OkStatus());
+  ASSERT_EQ(topics::internal::RecordRoles(path, {{"consume_commands", "publish_events"}}), absl::OkStatus());
   EXPECT_THAT(CheckRecordedRoles(path, {}).ToString(), HasSubstr("--drop_roles=consume_commands,publish_events"));
-  topics::internal::TopicRoles consumer = {.active = {"consume_commands"}, .has_brokers = true};
+  topics::internal::TopicRoles consumer = {.active = {"consume_commands"}};
   EXPECT_THAT(CheckRecordedRoles(path, consumer).ToString(), HasSubstr("last ran with --publish_events,"));
   consumer.dropped = {"publish_events"};
   EXPECT_EQ(CheckRecordedRoles(path, consumer), absl::OkStatus());
@@ -381,7 +381,7 @@ TEST(RecordedRolesTest, ARoleEndsOnlyOnRequest) {
 TEST(RecordedRolesTest, MissingReadModelsImplyNoRoleOnceRolesAreRecorded) {
   const testing::TemporaryDirectory directory;
   const std::string path = directory.path();
-  const topics::internal::TopicRoles publisher = {.active = {"publish_events"}, .has_brokers = true};
+  const topics::internal::TopicRoles publisher = {.active = {"publish_events"}};
   ASSERT_TRUE(TabsAndAccounts().Open({.data_dir = path}).ok());
   EXPECT_EQ(topics::internal::CheckRecordedRoles(path, publisher), absl::OkStatus());
   std::filesystem::remove_all(path + "/read-models");

@@ -25,11 +25,11 @@ bool RanWithoutReadModels(const std::string& data_dir) {
          !store::internal::HasStore(std::filesystem::path(data_dir) / store::internal::kReadModelsFolder);
 }
 
-absl::StatusOr<std::vector<std::string>> ReadLastRoles(const std::string& data_dir, const TopicRoles& roles) {
+absl::StatusOr<std::vector<std::string>> ReadLastRoles(const std::string& data_dir) {
   const absl::StatusOr<std::string> text = daybook::internal::ReadTextFile(RolesPathIn(data_dir));
   if (text.ok()) return std::vector<std::string>(absl::StrSplit(*text, '\n', absl::SkipEmpty()));
   if (!absl::IsNotFound(text.status())) return text.status();
-  if (!roles.has_brokers || !RanWithoutReadModels(data_dir)) return std::vector<std::string>();
+  if (!RanWithoutReadModels(data_dir)) return std::vector<std::string>();
   return std::vector<std::string>{kConsumerRole, kPublisherRole};
 }
 
@@ -37,7 +37,7 @@ absl::StatusOr<std::vector<std::string>> ReadLastRoles(const std::string& data_d
 
 absl::Status CheckRecordedRoles(const std::string& data_dir, const TopicRoles& roles) {
   if (data_dir.empty()) return absl::OkStatus();
-  DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> lost, ReadLastRoles(data_dir, roles));
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> lost, ReadLastRoles(data_dir));
   std::erase_if(lost, [&](const std::string& role) {
     return std::ranges::count(roles.active, role) + std::ranges::count(roles.dropped, role) > 0;
   });
@@ -53,7 +53,7 @@ absl::Status RecordRoles(const std::string& data_dir, const TopicRoles& roles) {
   std::string text;
   for (const std::string& role : roles.active) absl::StrAppend(&text, role, "\n");
   const absl::StatusOr<std::string> recorded = daybook::internal::ReadTextFile(RolesPathIn(data_dir));
-  if (recorded.ok() ? *recorded == text : !roles.has_brokers) return absl::OkStatus();
+  if (recorded.ok() && *recorded == text) return absl::OkStatus();
   return daybook::internal::ReplaceFile(RolesPathIn(data_dir), text);
 }
 

@@ -19,14 +19,13 @@ inline constexpr char kPublisherRole[] = "publish_events";
 struct TopicRoles {
   std::vector<std::string> active = {};
   std::vector<std::string> dropped = {};  // by --drop_roles
-  bool has_brokers = false;
 };
 
 // kFailedPrecondition if the last start had a role that is now neither active nor dropped. Call it before the read
 // models are created.
 absl::Status CheckRecordedRoles(const std::string& data_dir, const TopicRoles& roles);
 
-// Records the active roles. A service that has never had brokers gets no file.
+// Records the active roles.
 absl::Status RecordRoles(const std::string& data_dir, const TopicRoles& roles);
 
 }  // namespace daybook::topics::internal

@@ -24,7 +24,7 @@ absl::Status NoData(const DataDirectory& directory, NewDirectory if_new) {
     return absl::NotFoundError(
         absl::StrCat("there is no data in ", directory.path,
                      " except read models, which may be the last record of lost events. Keep them, and put the folder "
-                     "events back or restore a backup into a new directory"));
+                     "events back or restore a backup into a new directory. `daybook promote` accepts the loss"));
   }
   return absl::NotFoundError(absl::StrCat(
       "there is no data in ", directory.path, ". Mount its volume, correct --data_dir, or restore a backup. ",

@@ -122,7 +122,8 @@ class ApiTest(unittest.TestCase):
             done = subprocess.run([sys.argv[1], f"--data_dir={folder}", *flags], capture_output=True, text=True,
                                   timeout=60, check=False)
         self.assertNotEqual(done.returncode, 0)
-        self.assertIn("--open_access", done.stderr)
+        self.assertIn("--roles_header", done.stderr)
+        self.assertNotIn("--open_access", done.stderr)
 
     def test_grpc_serves_every_method(self):
         key = self.grpc(self.owner, "Create", client_id=self.client_id, holder="Acme Ltd", email=self.email)["id"]

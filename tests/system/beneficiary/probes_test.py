@@ -73,7 +73,8 @@ class ProbesTest(unittest.TestCase):
         self.assertEqual(program.stop(), 0)
 
     def test_one_admin_connection_lasts_through_the_whole_start(self) -> None:
-        (self.data / "read-models").mkdir(parents=True)
+        run_program(BINARY, f"--data_dir={self.data}", "--init")
+        (self.data / "read-models").mkdir()
         with (self.data / "read-models/LOCK").open("w") as lock:
             fcntl.lockf(lock, fcntl.LOCK_EX)
             self.start("--wait_for_data")
@@ -131,6 +132,7 @@ class ProbesTest(unittest.TestCase):
                 (found / name).touch()
             fcntl.lockf(self.enterContext((found / "LOCK").open("w")), fcntl.LOCK_EX)
             found.chmod(0)
+        run_program(BINARY, f"--data_dir={self.data}", "--init")
         program = self.start("--wait_for_data")
         self.await_readiness()
         self.assertEqual(self.create(), 202)

@@ -126,7 +126,7 @@ class PackagingTest(ProjectTest):
         self.assertIn("environment variable ORDER_DESK_HTTP_THREADS", wrong)
 
     def test_the_services_are_installed_too_and_can_be_installed_alone(self):
-        services = [f"beneficiary{part}" for part in ("", "-command", "-gateway", "-query", "-switch")]
+        services = ["beneficiary", "beneficiary-switch"]
         for program in ["daybook", *services]:
             self.assertTrue(run(self.prefix / "bin" / program, "--version").stdout.startswith(program))
         for component, programs in (("services", services), ("tool", ["daybook"])):

@@ -367,7 +367,7 @@ TEST(KafkaSettingsTest, AQueryServiceWithoutASourceFileIsToldFromALostLog) {
 TEST(RecordedRolesTest, ARoleEndsOnlyOnRequest) {
   using topics::internal::CheckRecordedRoles;
   const testing::TemporaryDirectory directory;
-  const std::string path = directory.path();
+  const std::string& path = directory.path();
   ASSERT_EQ(topics::internal::RecordRoles(path, {{"consume_commands", "publish_events"}}), absl::OkStatus());
   EXPECT_THAT(CheckRecordedRoles(path, {}).ToString(), HasSubstr("--drop_roles=consume_commands,publish_events"));
   topics::internal::TopicRoles consumer = {.active = {"consume_commands"}};
@@ -380,7 +380,7 @@ TEST(RecordedRolesTest, ARoleEndsOnlyOnRequest) {
 
 TEST(RecordedRolesTest, MissingReadModelsImplyNoRoleOnceRolesAreRecorded) {
   const testing::TemporaryDirectory directory;
-  const std::string path = directory.path();
+  const std::string& path = directory.path();
   const topics::internal::TopicRoles publisher = {.active = {"publish_events"}};
   ASSERT_TRUE(TabsAndAccounts().Open({.data_dir = path}).ok());
   EXPECT_EQ(topics::internal::CheckRecordedRoles(path, publisher), absl::OkStatus());

@@ -126,10 +126,10 @@ absl::Status CheckWithoutSecret(const AdminAccess& access, const http::Request& 
   const bool has_sent = match == PeerSecret::Match::kWrong;
   if (access.has_roles) {
     if (!has_sent || request.Header("Authorization")) return absl::OkStatus();  // RequireOperators decides
-  } else if (console::internal::CheckLocal(request.peer(), "localhost", "").ok()) {
-    return absl::OkStatus();
-  } else if (access.secret.is_optional && !has_sent && level == AdminLevel::kView) {
-    return absl::OkStatus();  // programs that have no secret yet still watch each other
+  } else {
+    if (console::internal::CheckLocal(request.peer(), "localhost", "").ok()) return absl::OkStatus();
+    // Programs that have no secret yet still watch each other.
+    if (access.secret.is_optional && !has_sent && level == AdminLevel::kView) return absl::OkStatus();
   }
   const char* const step = !has_sent ? "Other machines get only probes and metrics here. Send the service's peer "
                                        "secret, as with --peer_secret_file, or connect over loopback."

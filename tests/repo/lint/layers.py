@@ -61,7 +61,7 @@ SHARED_INTERNAL = {
     "daybook/app/internal/upgrade/feed_sample.h": {"topics"},
     "daybook/app/internal/upgrade/fold_record.h": {"postgres", "topics"},
     "daybook/app/internal/upgrade/plan_upgrade.h": {"topics"},
-    "daybook/app/internal/upgrade/upgrade_planner.h": {"postgres"},
+    "daybook/app/internal/upgrade/upgrade_planner.h": {"postgres", "topics"},
     "daybook/base/internal/backoff.h": {"bus", "process", "subscriptions", "erasure", "postgres", "topics", "app"},
     "daybook/base/internal/client_certificate.h": {"grpc", "http", "auth"},
     "daybook/base/internal/environment.h": {"http", "tool", "app"},

@@ -25,11 +25,26 @@ inline bool TableContains(const std::string& file, std::string_view text) {
   return false;
 }
 
+// A running service may delete a folder during the walk, which then starts again.
+inline std::vector<std::filesystem::directory_entry> EntriesBelow(const std::string& directory) {
+  std::vector<std::filesystem::directory_entry> entries;
+  std::error_code error;
+  do {
+    entries.clear();
+    error.clear();
+    for (std::filesystem::recursive_directory_iterator walk(directory); walk != end(walk); walk.increment(error)) {
+      entries.push_back(*walk);
+    }
+  } while (error == std::errc::no_such_file_or_directory);
+  if (error) throw std::filesystem::filesystem_error("cannot list the files", directory, error);
+  return entries;
+}
+
 // Returns the files below a directory that contain the text, in their bytes or in their rows.
 inline std::vector<std::string> FilesWith(std::string_view text, const std::string& directory) {
   std::vector<std::string> files;
   std::error_code vanished;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(directory)) {
+  for (const auto& entry : EntriesBelow(directory)) {
     if (!entry.is_regular_file(vanished)) continue;
     std::ostringstream bytes;
     bytes << std::ifstream(entry.path(), std::ios::binary).rdbuf();

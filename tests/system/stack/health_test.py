@@ -138,6 +138,7 @@ class HealthTest(unittest.TestCase):
         cls.disks = {name: parts.Disk(store) for name, store in stores.items()}
         for disk in cls.disks.values():
             cls.addClassCleanup(disk.unmount)
+        daybook.init_if_new([cls.services["command service"].binary, f"--data_dir={stores['command service']}"])
 
     # --- what is seen ---
 

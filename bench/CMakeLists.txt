@@ -76,7 +76,7 @@ if(DAYBOOK_BUILD_EXAMPLES)
     absl::flags_usage absl::str_format)
   add_executable(bare_beneficiary floors/bare_beneficiary_main.cc)
   target_link_libraries(bare_beneficiary PRIVATE daybook_warnings beneficiary::api beneficiary::domain
-    beneficiary::read_models daybook::app)
+    beneficiary::read_models daybook::app daybook::erasure)
   daybook_use_jemalloc(bare_beneficiary)
 
   # A million recorded changes to catch up with; python3 -m bench.backlog runs it beside the real processes.

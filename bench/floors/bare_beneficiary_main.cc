@@ -11,6 +11,7 @@
 #include "beneficiary/read_models/list.h"
 #include "daybook/app/app.h"
 #include "daybook/core/projection.h"
+#include "daybook/erasure/sweep.h"
 
 namespace daybook::bench {
 namespace {
@@ -40,5 +41,5 @@ int main(int argc, char** argv) {
   beneficiary::AddAggregates(app);
   daybook::bench::AddEmpty<beneficiary::DetailProjection, beneficiary::ListProjection, beneficiary::CompatProjection,
                            beneficiary::ConflictProjection>(app);
-  return app.With(beneficiary::api::Api(nullptr)).Main(argc, argv);
+  return app.With(beneficiary::api::Api(nullptr)).With(daybook::erasure::Sweep()).Main(argc, argv);
 }

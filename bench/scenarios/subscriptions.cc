@@ -18,6 +18,7 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/erasure/sweep.h"
 #include "daybook/runtime/replay.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/subscriptions/serve.h"
@@ -174,7 +175,7 @@ void BenchSubscriptions(const Settings& settings, Report& report) {
   FillWithBeneficiaries(directory);
   app::Engine* engine = nullptr;
   App app({.name = "subscriptions", .about = "Subscriptions.", .version = "1"});
-  app.Add<beneficiary::Beneficiary>().Add<Notes>();
+  app.Add<beneficiary::Beneficiary>().Add<Notes>().With(erasure::Sweep());
   app.With(subscriptions::Serve()).With(std::make_unique<EngineAccess>(engine));
   const auto running = app.Start(app::Settings::ForTests(directory));
   DAYBOOK_CHECK(running.ok(), running.status().ToString());

@@ -22,7 +22,8 @@ if(TARGET daybook_cluster AND TARGET daybook_kafka AND NOT DAYBOOK_SANITIZE)
 
     # Instances that keep only some copies.
     add_executable(beneficiary_intake commands_main.cc)
-    target_link_libraries(beneficiary_intake PRIVATE daybook_warnings beneficiary::domain daybook::topics)
+    target_link_libraries(beneficiary_intake PRIVATE daybook_warnings beneficiary::domain daybook::erasure
+                          daybook::topics)
     add_test(NAME cluster.copies_move
              COMMAND ${daybook_python} tests.system.cluster.share_test
                      $<TARGET_FILE:beneficiary_intake> $<TARGET_FILE:journal_witness>)

@@ -3,6 +3,7 @@
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/client.h"
 #include "daybook/app/app.h"
+#include "daybook/erasure/sweep.h"
 #include "daybook/topics/cluster.h"
 
 int main(int argc, char** argv) {
@@ -14,6 +15,6 @@ int main(int argc, char** argv) {
   app.Add<beneficiary::Client>();
   app.Command<Beneficiary, commands::RegisterBeneficiary>(Method::kPost, "/beneficiaries");
   app.Command<Beneficiary, commands::RemoveBeneficiary>(Method::kDelete, "/beneficiaries/{id}");
-  app.With(daybook::topics::Cluster());
+  app.With(daybook::topics::Cluster()).With(daybook::erasure::Sweep());
   return app.Main(argc, argv);
 }

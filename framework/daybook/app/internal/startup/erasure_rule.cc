@@ -73,10 +73,11 @@ absl::Status CheckHandlesErasure(const ModelPart& model) {
       return other.category == erasing.category && TakesPersonalFields(other);
     });
     if (personal == model.handlers.end()) continue;
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the projection ", model.name, " takes the personal fields of ", personal->event->GetTypeName(),
-        ", and would keep them after an erasure. Give it an On for Recorded<", erasing.event->GetDescriptor()->name(),
-        "> that is no template and deletes them, and a new kName, so that earlier erasures apply too"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("the projection ", model.name, " takes the personal fields of ", personal->event->GetTypeName(),
+                     ", and would keep them after an erasure. Give it a non-template On for Recorded<",
+                     erasing.event->GetDescriptor()->name(),
+                     "> that deletes them, and a new kName, so that earlier erasures apply too"));
   }
   return absl::OkStatus();
 }

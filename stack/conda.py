@@ -1,5 +1,6 @@
 """Installs programs from conda-forge into the stack's cache."""
 
+import os
 import pathlib
 import shutil
 
@@ -11,9 +12,16 @@ class NoMicromamba(Problem):
     """This machine cannot install from conda-forge."""
 
 
-def programs(name: str, *packages: str) -> pathlib.Path:
+def programs_for_all_users(name: str, *packages: str) -> pathlib.Path:
+    """For a server that root starts as another user, who may be unable to reach the cache."""
+    if os.geteuid() != 0 or all(folder.stat().st_mode & 0o001 for folder in CACHE.parents if folder.exists()):
+        return programs(name, *packages)
+    return programs(name, *packages, parent=pathlib.Path("/var/cache/daybook-tests"))
+
+
+def programs(name: str, *packages: str, parent: pathlib.Path = CACHE) -> pathlib.Path:
     """Returns the folder with the programs of these packages, which it installs once."""
-    folder, log = CACHE / name, CACHE / f"{name}.log"
+    folder, log = parent / name, CACHE / f"{name}.log"
     with locked(name):
         if not (folder / "complete").exists():
             if not shutil.which("micromamba"):

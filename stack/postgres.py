@@ -59,8 +59,9 @@ class Postgres(Component):
     stop_signal = signal.SIGINT  # ends its sessions; SIGTERM would wait for them
     removed_by = "stop"  # a killed one's sessions end a little later by themselves
 
-    def __init__(self, directory, attached=True):
+    def __init__(self, directory, attached=True, binaries=BINARIES):
         super().__init__(directory, attached)
+        self.binaries = binaries
         self.user = pwd.getpwnam("postgres" if _has_user("postgres") else "nobody") if os.geteuid() == 0 else None
         self._port_file = self.directory / "port"
         self.data = self._reachable() / "data"
@@ -79,7 +80,7 @@ class Postgres(Component):
                 os.chown(self.data, self.user.pw_uid, self.user.pw_gid)
             log = self.directory / "initdb.log"
             child = process.start(
-                [BINARIES / "initdb", "-D", self.data, "-U", USER, "--auth=trust", "--encoding=UTF8",
+                [self.binaries / "initdb", "-D", self.data, "-U", USER, "--auth=trust", "--encoding=UTF8",
                  "--locale=C.UTF-8", "--no-sync", "--no-instructions"], log, attached=True, user=self.user, cwd="/")
             if child.wait() != 0:
                 raise Problem(f"initdb failed:\n{process.tail(log)}", f"Its whole output is in {log}.")
@@ -101,7 +102,7 @@ class Postgres(Component):
             shutil.rmtree(self.data.parent, ignore_errors=True)
 
     def command(self):
-        return [BINARIES / "postgres", "-D", self.data]
+        return [self.binaries / "postgres", "-D", self.data]
 
     def is_ready(self):
         return "ready to accept connections" in self.said() and accepts(self.port)
@@ -137,7 +138,7 @@ class Postgres(Component):
             yield run
 
     def _psql(self, database):
-        return [BINARIES / "psql", "-h", HOST, "-p", str(self.port), "-U", USER, "-d", database,
+        return [self.binaries / "psql", "-h", HOST, "-p", str(self.port), "-U", USER, "-d", database,
                 "-v", "ON_ERROR_STOP=1", "-X", "-q", "-A", "-t", "-f", "-"]
 
     def ensure_database(self, name):

@@ -29,6 +29,14 @@ SELECT c.oid::regclass || problem FROM pg_class c, LATERAL (VALUES
   (relkind <> 'f' AND relreplident NOT IN ('d', 'f') AND NOT coalesce((
      SELECT indisreplident FROM pg_index WHERE indrelid = c.oid ORDER BY indisprimary DESC, 1 DESC LIMIT 1), false),
    ' needs ALTER TABLE ... REPLICA IDENTITY DEFAULT.'),
+  (relkind = 'p' AND NOT relispartition AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary)
+     AND EXISTS (SELECT FROM pg_class WHERE pg_partition_root(oid) = c.oid AND relreplident = 'd'),
+   ' is partitioned and has no primary key, so each new partition would refuse updates once it is published. '
+   'Add a primary key, or use plan --skip_tables.'),
+  (relreplident = 'f' AND current_setting('server_version_num')::int >= 180000
+     AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped),
+   ' has REPLICA IDENTITY FULL and a generated column, so it would refuse updates once it is published. '
+   'Execute ALTER TABLE ... REPLICA IDENTITY DEFAULT, or use plan --skip_tables.'),
   (relkind = 'f', ' is a foreign partition, whose changes are not replicated. Use plan --skip_tables.'),
   (relispartition AND EXISTS (
      SELECT FROM pg_constraint JOIN pg_class i ON i.oid = conindid WHERE confrelid = c.oid AND NOT i.relispartition
@@ -64,21 +72,50 @@ SELECT format(problem, t, current_user) FROM unnest($1::regclass[]) t, LATERAL (
    '%s is not fully published. Execute the output of daybook-tables sql.')) checks (fails, problem)
 WHERE fails)sql";
 
+// The lock timeout keeps the application from queueing behind a statement that waits for a long transaction.
 constexpr char kSetupSql[] = R"sql(BEGIN;
+SET LOCAL lock_timeout = '2s';
 CREATE TABLE IF NOT EXISTS public.dbz_signal (id varchar(64) PRIMARY KEY, type varchar(32) NOT NULL, data text);
 DO 'BEGIN CREATE PUBLICATION daybook_tables; EXCEPTION WHEN duplicate_object THEN END';
 ALTER PUBLICATION daybook_tables SET (publish = 'insert, update, delete, truncate', publish_via_partition_root = true);
 ALTER PUBLICATION daybook_tables SET TABLE public.dbz_signal$0;
-$1COMMIT;
+$1$2COMMIT;
 )sql";
 
-// PostgreSQL refuses updates and deletions in a published table that has no replica identity.
-constexpr char kIdentitySql[] = R"sql(DO $$ DECLARE t regclass; BEGIN
+// PostgreSQL refuses updates and deletions in a published table that has no replica identity. FULL survives the loss of
+// an index, but from version 18 on it must not include a generated column. The key is chosen as in the plan.
+constexpr char kIdentitySql[] = R"sql(DO $$ DECLARE t regclass; key name; BEGIN
   FOR t IN SELECT c.oid FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid
-    JOIN pg_class c ON prrelid = coalesce(pg_partition_root(c.oid), c.oid)
-    WHERE pubname = 'daybook_tables' AND relreplident = 'd'
-      AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = prrelid AND indisprimary)
-  LOOP EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL', t); END LOOP;
+    JOIN pg_class c ON c.oid = prrelid WHERE pubname = 'daybook_tables' AND relkind = 'r' AND relreplident = 'd'
+      AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary)
+  LOOP
+    SELECT relname INTO key FROM pg_index JOIN pg_class ON oid = indexrelid, LATERAL (
+      SELECT array_agg(attname ORDER BY n) AS names, bool_and(attnotnull AND attgenerated = '') AS is_usable
+      FROM unnest(indkey[:indnkeyatts - 1]) WITH ORDINALITY k(number, n)
+      JOIN pg_attribute ON (attrelid, attnum) = (indrelid, number)) parts
+    WHERE indrelid = t AND indisunique AND indisvalid AND indimmediate AND is_usable
+      AND indpred IS NULL AND indexprs IS NULL
+      AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = t AND attgenerated <> '' AND NOT attisdropped)
+    ORDER BY indnkeyatts, names LIMIT 1;
+    EXECUTE format('ALTER TABLE %s REPLICA IDENTITY %s', t, coalesce('USING INDEX ' || quote_ident(key), 'FULL'));
+  END LOOP;
+END $$;
+)sql";
+
+// The source may differ from the plan, and the rules differ between versions. So PostgreSQL itself judges each table.
+constexpr char kWritableSql[] =
+    R"sql(-- Rolls everything back if a published table would refuse updates or deletions. EXPLAIN changes no row.
+DO $$ DECLARE t regclass; col name; BEGIN
+  FOR t, col IN SELECT c.oid, min(attname::text) FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid
+    JOIN pg_class c ON prrelid = coalesce(pg_partition_root(c.oid), c.oid) JOIN pg_attribute ON attrelid = c.oid
+    WHERE pubname = 'daybook_tables' AND relkind = 'r' AND attnum > 0 AND NOT attisdropped GROUP BY 1
+  LOOP
+    EXECUTE format('EXPLAIN UPDATE ONLY %s SET %I = DEFAULT', t, col);
+    EXECUTE format('EXPLAIN DELETE FROM ONLY %s', t);
+  END LOOP;
+EXCEPTION WHEN object_not_in_prerequisite_state OR invalid_column_reference THEN
+  RAISE '% would refuse updates once it is published, so nothing was changed', t USING DETAIL = SQLERRM,
+    HINT = 'Give it a primary key without generated columns and REPLICA IDENTITY DEFAULT, or use plan --skip_tables.';
 END $$;
 )sql";
 
@@ -215,7 +252,7 @@ std::string SetupSql(const v1::Plan& plan) {
   for (const v1::Table& table : plan.tables()) absl::StrAppend(&names, ",\n  ", SqlName(table));
   const bool needs_identity = std::any_of(plan.tables().begin(), plan.tables().end(),
                                           [](const v1::Table& table) { return table.uses_unique_key(); });
-  return absl::Substitute(kSetupSql, names, needs_identity ? kIdentitySql : "");
+  return absl::Substitute(kSetupSql, names, needs_identity ? kIdentitySql : "", kWritableSql);
 }
 
 std::string SlotName(const std::string& topic_prefix) {

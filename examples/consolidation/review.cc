@@ -48,7 +48,7 @@ constexpr auto kHeadings = std::to_array<std::pair<const char*, const char*>>({
      "something that is not copied, pass --triggers=TABLE.TRIGGER=fire"},
     {"fire", "These triggers will fire for merged rows"},
     {"identity",
-     "These tables are identified by a unique key. The output of sql sets REPLICA IDENTITY FULL where needed"},
+     "These tables are identified by a unique key. The output of sql sets their replica identity where needed"},
     {"text", "These columns need the converter daybook.AsText in Kafka Connect, or --skip_columns"},
     {"partitioned", "These tables have partitions. A foreign key of one partition is translated in all of them"},
     {"security", "These tables have row security. The users of the connector and the destination need BYPASSRLS"},

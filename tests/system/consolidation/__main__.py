@@ -12,7 +12,7 @@ def main() -> None:
     parser.add_argument("tool", type=pathlib.Path, help="daybook")
     parser.add_argument("--applications", action="store_true", help="instead, merge public Django applications")
     TablesCase.given = given = parser.parse_args()
-    suite.run(__package__, given, ["applications"] if given.applications else ["plan", "company", "bos"])
+    suite.run(__package__, given, ["applications"] if given.applications else ["plan", "writable", "company", "bos"])
 
 
 if __name__ == "__main__":

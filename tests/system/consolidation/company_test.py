@@ -64,6 +64,8 @@ class CompanyTest(TablesCase):
             self.postgres.sql((HERE / "company.sql").read_text("utf-8"), name)
         for setting in ("bytea_output = escape", "IntervalStyle = sql_standard", "extra_float_digits = 0"):
             self.postgres.sql(f"ALTER DATABASE south SET {setting}")
+        # This table then gets another kind of replica identity than its twin in the south.
+        self.postgres.sql('ALTER TABLE "Équipe member" ADD twice int GENERATED ALWAYS AS (2 * team_id) STORED', "north")
         self.add_rows("snapshot")
         self.tables.write_plan(uri(self.postgres, "north"), *SELECTION)
         self.connect = Connectors(self.broker, self.postgres, self.tables, {name: name for name in SOURCES})
@@ -86,9 +88,10 @@ class CompanyTest(TablesCase):
         self.truncate()
 
     def change_keys_and_keep_large_values(self):
+        for name in SOURCES:
+            self.postgres.sql("""DELETE FROM "Équipe member" WHERE "who, exactly" = 1;
+                                 UPDATE "Équipe member" SET team_id = 1""", name)
         self.postgres.sql("""UPDATE "Sales"."Order" SET "Sold by" = 2; UPDATE exotic SET n = 1;
-                             DELETE FROM "Équipe member" WHERE "who, exactly" = 1;
-                             UPDATE "Équipe member" SET team_id = 1;
                              UPDATE shift SET day = day + 101 WHERE day <> '2024-02-29'""", "north")
         self.postgres.sql("""UPDATE "Sales"."Order" SET id = gen_random_uuid();
                              UPDATE word SET meaning = repeat('x', 2000000) WHERE a = 'south-stream,a'""", "south")

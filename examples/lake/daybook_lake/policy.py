@@ -19,6 +19,7 @@ class Policy:
     erase_when: list[str]  # TABLE.COLUMN=PATTERN
     renamed: dict[str, str]  # the next full name of a table or column, or NONE
     histories: dict[str, History]  # by the table's exact name
+    follows_plan: bool = False  # even where it declares nothing, because the user has said so
 
     def __post_init__(self) -> None:
         self._personal = {alias for name in self.personal for alias in self._aliases(name)}
@@ -54,10 +55,11 @@ class Policy:
     def check(self, fields: list[Field]) -> list[str]:
         """Refuses settings that would leave personal data in place, and returns warnings."""
         tables = captured_tables(fields)
+        if tables and not self.personal and not self.follows_plan and not any(map(self.kept_since, tables)):
+            raise LakeError("Nothing says what is personal in the captured tables, so a deletion would erase the row's "
+                            "whole history. Name the personal tables and columns with daybook-tables plan "
+                            "--personal, or with the lake's --personal, which also takes all and none.")
         warnings = []
-        if not self.personal and tables and not any(map(self.kept_since, tables)):
-            warnings.append("A deletion in a captured table erases the row's whole history. Choose the personal tables "
-                            "and columns with daybook-tables plan --personal, or confirm this with --personal=all.")
         retired = {name.lower() for name, one in self.histories.items() if one.is_retired} - self.renamed.keys()
         erasing = {name for name, _ in self._conditions}
         for name in sorted({*self.personal, *(one.partition("=")[0] for one in self.erase_when)} - {ALL, NONE}):

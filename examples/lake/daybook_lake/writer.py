@@ -72,7 +72,8 @@ def _read_policy(settings: Settings, table: Table) -> Policy:
     stored, renamed, layouts = (json.loads(table.properties.get(name, "{}")) for name in (_POLICY, _RENAMED, _LAYOUTS))
     return Policy([one for one in settings.personal or stored.get("personal", []) if one != PLAN],
                   [one for one in settings.erase_when or stored.get("erase_when", []) if one != NONE],
-                  renamed | dict(settings.renamed), {name: History(**one) for name, one in layouts.items()})
+                  renamed | dict(settings.renamed), {name: History(**one) for name, one in layouts.items()},
+                  PLAN in settings.personal or stored.get("follows_plan", False))
 
 
 class _Writer:

@@ -29,6 +29,13 @@ class PolicyTest(ScriptedCase):
         self.deliver(flags=("--personal=public.client.name, public.sale",))
         self.assertEqual(self.rows("sale"), [(None, None, True)])
 
+    def test_captured_rows_need_a_decision_on_what_is_personal(self):
+        events = self.changed("sale", "Tea"), self.deleted("sale")
+        with self.assertRaisesRegex(LakeError, "whole history.*--personal"):
+            self.deliver(*events)
+        self.deliver(*events, flags=("--personal=none",))
+        self.assertEqual(self.rows("sale"), [("Tea", 9, False)])
+
     def test_a_renamed_column_stops_the_lake_until_both_names_are_covered(self):
         self.deliver(self.changed("client", "Ada"),
                      flags=("--personal=public.client.name", "--erase_when=public.client.name=GONE"))
@@ -58,10 +65,6 @@ class PolicyTest(ScriptedCase):
         self.deliver(*events, flags=("--personal=public.client.name", "--renamed=public.client=customer"))
         self.assertEqual(self.files_with("Ada"), [])
 
-    def test_nothing_is_personal_with_none(self):
-        self.deliver(self.changed("sale", "Tea"), self.deleted("sale"), flags=("--personal=none",))
-        self.assertEqual(self.rows("sale"), [("Tea", 9, False)])
-
     def test_an_anonymising_update_erases(self):
         self.deliver(self.changed("client", "Ada"), self.changed("client", "GONE-1"), self.changed("client", "Bo"),
                      flags=("--personal=public.client.name", "--erase_when=public.client.name=GONE-*"))
@@ -85,13 +88,13 @@ class PolicyTest(ScriptedCase):
         unnamed = 'table: "public.client" cells {name: "Name" type: TEXT}'
         for pattern, name in (("*", "Ada"), ("NULL", None)):
             self.deliver(self.changed("client", "Ada"), self.event("RowChanged", unnamed, subject="client"),
-                         flags=(f"--erase_when=public.client.name={pattern}",))
+                         flags=("--personal=all", f"--erase_when=public.client.name={pattern}"))
             self.assertEqual(self.rows("client")[-2][0], name)
 
     def test_conditions_can_be_listed_and_ignore_padding(self):
         self.deliver(self.changed("client", "Ada"), self.changed("client", "GONE  "),
                      self.changed("sale", "Tea"), self.changed("sale", "a,b"),
-                     flags=("--erase_when=public.sale.name=a,b, public.client.name=GONE",))
+                     flags=("--personal=all", "--erase_when=public.sale.name=a,b, public.client.name=GONE"))
         self.assertEqual([self.rows(table)[0][0] for table in ("client", "sale")], [None, None])
 
     def test_a_personal_key_is_reported(self):

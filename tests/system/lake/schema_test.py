@@ -84,7 +84,8 @@ class SchemaTest(ScriptedCase):
 
         limit, born = 'name: "Credit Limit" type: DECIMAL precision: 9 scale: 2 ', 'name: "born" type: DATE '
         self.deliver(row("RowChanged", "client", 1, limit + 'text: "12.50"', born + "integer: -1"),
-                     row("RowChanged", "client", 2, limit, born, 'name: "name" type: TEXT text: "q7Zx9K"'))
+                     row("RowChanged", "client", 2, limit, born, 'name: "name" type: TEXT text: "q7Zx9K"'),
+                     flags=("--personal=all",))
         self.assertTrue(self.files_with("q7Zx9K"))
         with self.assertLogs("daybook.lake", "WARNING"):
             self.deliver(row("RowChanged", "client", 3, limit + 'text: "NaN"', born + f"integer: {2**63 - 1}"),

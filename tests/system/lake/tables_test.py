@@ -32,7 +32,7 @@ class TablesTest(LakeCase):
                    if one["topic"].endswith(TABLE) and one["value"]]
         for part in ([one for one in records if json.loads(one["value"])["op"] == "r"], records):
             service.settings["records"].write_text("\n".join(map(json.dumps, part)))
-            self.copy(service.start().grpc)
+            self.copy(service.start().grpc, "--personal=all")
             service.stop()
         source = {str(json.loads(one["key"])["id"]): json.loads(one["value"])["after"] for one in records}
         expected = {key: row | {name: datetime.datetime.fromisoformat(row[name]) for name in ("created", "modified")}
@@ -63,7 +63,7 @@ class TablesTest(LakeCase):
             return self.select("public_sale.buyer, public_sale.amount, erased", "NOT erases")
 
         capture((), {1: 100})
-        fill("lagging")
+        fill("lagging", "--personal=plan")
         capture(("id", "amount"), {2: 900, 3: 5})
         fill("prompt")
         capture(("id", "amount"), {1: None, 2: None})

@@ -13,6 +13,7 @@
 #include "daybook/app/internal/upgrade/plan_upgrade.h"
 #include "daybook/app/state_page.h"
 #include "daybook/app/verify.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/observe/program.h"
 
@@ -62,7 +63,11 @@ int App::Main(int argc, char** argv) {
     DAYBOOK_RETURN_IF_ERROR(ReadExtensionSettings(settings));
     return settings;
   };
-  return observe::RunProgram(argc, argv, about, read, [this](const app::Settings& settings) { return Run(settings); });
+  absl::Status ended;
+  const int code = observe::RunProgram(argc, argv, about, read,
+                                       [&](const app::Settings& settings) { return ended = Run(settings); });
+  // Only a process that serves checks its ports, but these are settings, and a supervisor should not restart it.
+  return ReasonOf(ended) == "PORT_UNPROTECTED" ? 2 : code;
 }
 
 }  // namespace daybook

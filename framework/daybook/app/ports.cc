@@ -4,9 +4,17 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/local_only.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::app {
+namespace {
+
+absl::Status Unprotected(const std::string& message) {
+  return WithReason(absl::InvalidArgumentError(message), "PORT_UNPROTECTED");
+}
+
+}  // namespace
 
 bool IsBeyondLoopback(std::string_view address) {
   return address.find(':') != std::string_view::npos && !CheckLocal(address, "localhost", "").ok();
@@ -21,7 +29,7 @@ absl::Status CheckApiPorts(const EdgeSettings& edges, const ApiAdvice& advice) {
   for (const auto& [name, address] :
        {std::pair("http_address", edges.http_address), std::pair("grpc_address", edges.grpc_address)}) {
     if (!IsBeyondLoopback(address)) continue;
-    return absl::InvalidArgumentError(absl::StrCat(
+    return Unprotected(absl::StrCat(
         "--", name, "=", address, " is beyond loopback, but nothing authenticates its callers. ",
         advice.how_to_require_tokens, " to require tokens. If only a proxy that authenticates callers can reach it, ",
         "set --behind_proxy instead",
@@ -35,7 +43,7 @@ absl::StatusOr<PeerSecret> ProtectPeerPort(const EdgeSettings& edges, std::strin
   if (tls && !tls->client_authority.empty()) return PeerSecret();
   if (!edges.peer_secret.text.empty() || !IsBeyondLoopback(address)) return edges.peer_secret;
   const std::string prefix = absl::StrCat("--", ToAbsl(link), "_");
-  return absl::InvalidArgumentError(absl::StrCat(
+  return Unprotected(absl::StrCat(
       prefix, "address=", ToAbsl(address),
       " is beyond loopback, but nothing authenticates its peers. Create a secret with `openssl rand -hex 32`, and give "
       "it to all programs of the service in --peer_secret_file. While some still run without it, add "

@@ -46,7 +46,7 @@ class PortsCase(AuthCase):
         listener = ["--listen=mirror=off"] * (program == SCHOOL and "--queries_only" not in flags)
         done = subprocess.run([program, f"--data_dir={data}", *listener, *flags], capture_output=True, text=True,
                               timeout=60, check=False)
-        self.assertIn(done.returncode, (1, 2), done.stderr)
+        self.assertIn(done.returncode, (2,) if "beyond loopback" in done.stderr else (1, 2), done.stderr)
         self.assertFalse(data.exists())
         return done.stderr
 

@@ -245,10 +245,12 @@ absl::StatusOr<std::unique_ptr<EventFeed>> Worker::OpenFeed(PartitionLog& log, c
     DAYBOOK_RETURN_IF_ERROR(log.stored_log->Check(start));
     return log.stored_log->Follow(start.after, FilterOf(log, settings));
   };
+  absl::Status logged;
   while (true) {
     absl::StatusOr<std::unique_ptr<EventFeed>> feed = open();
     if (!absl::IsUnavailable(feed.status())) return feed;
-    if (log.movable == nullptr) {  // the cluster reports its partitions
+    // The cluster reports its partitions.
+    if (log.movable == nullptr && std::exchange(logged, feed.status()) != feed.status()) {
       Log(LogLevel::kWarning, "the events cannot be read yet",
           {{"projection", std::string(name())}, {"error", std::string(ToStd(feed.status().message()))}});
     }

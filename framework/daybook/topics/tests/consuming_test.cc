@@ -376,11 +376,11 @@ TEST_F(ConsumingTest, AClusterReportsALeaderThatDoesNotConsume) {
   ASSERT_TRUE(EachLeadsOne(engines));
   Send(20);
   const auto first = Consume(*engines[0]);
+  const std::uint32_t awaited = engines[0]->partitions()[0]->term() != 0 ? 1 : 0;
   ASSERT_TRUE(Eventually([&] {
     const bus::CommandConsumerStats stats = first->consumer().stats();
-    return stats.awaited && stats.answered + stats.lag_records == 20;
+    return stats.awaited && stats.awaited->partition.value() == awaited && stats.answered + stats.lag_records == 20;
   }));
-  const int awaited = engines[0]->partitions()[0]->term() != 0 ? 1 : 0;
   const std::string culprit = absl::StrCat("partition ", awaited, ", which must run with --consume");
   EXPECT_THAT(first->consumer().Readiness().ToString(), HasSubstr(culprit));
   EXPECT_THAT(first->CheckLag(MonotonicNow() + kLimit).ToString(), HasSubstr(culprit));

@@ -98,7 +98,8 @@ class Deployments:
     def _gateway(self, extra: Callable[[], Flags] = dict) -> Service:
         sources = ",".join(f"{source.instance}:{source.prefix}" for source in self._stack.sources)
         return self._service("beneficiary-gateway", lambda: {
-            **ROLES["gateway"], "kafka_brokers": self._stack.kafka.bootstrap, "bos": sources, **extra()}, ("admin",))
+            **ROLES["gateway"], "kafka_brokers": self._stack.kafka.bootstrap, "bos": sources,
+            "kafka_connect": self._stack.connect.url, **extra()}, ("admin",))
 
     def _query(self, command_side: list[Service], extra: Callable[[], Flags] = dict) -> Service:
         return self._service("beneficiary-query", lambda: {

@@ -88,7 +88,7 @@ class Connectors(Connect):
         super().__init__(broker.directory.parent / "connect", broker, postgres, sources)
         self.tables = tables
         broker.wait()
-        tables.settings |= {"sources": ",".join(databases), "kafka_brokers": broker.bootstrap}
+        tables.settings |= {"sources": ",".join(databases), "kafka_brokers": broker.bootstrap, "kafka_connect": "none"}
 
     def topics(self) -> dict[str, int]:
         return {f"{source.prefix}.transaction": 1 for source in self.sources}

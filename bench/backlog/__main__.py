@@ -100,7 +100,7 @@ class Processes:
             return Service(directory / name, name, BINARIES / "beneficiary",
                            lambda: {**ROLES[role], "kafka_brokers": broker.bootstrap, **flags}, edges)
 
-        self.gateway = service("gateway", "admin", bos=f"{BOS}:{prefix}")
+        self.gateway = service("gateway", "admin", bos=f"{BOS}:{prefix}", kafka_connect="none")
         self.command = service("command", "admin")
         self.query = service("query", "http", "grpc", "admin", compat_instance=BOS)
 

@@ -8,7 +8,8 @@
 #
 # Its parts as processes, with your own brokers. The topics hold personal data, so choose their retentions:
 #
-#   export KAFKA_BROKERS=kafka-1:9092 EVENTS_RETENTION=forever DEAD_LETTER_RETENTION=21d
+#   export KAFKA_BROKERS=kafka-1:9092 KAFKA_CONNECT=http://connect:8083
+#   export EVENTS_RETENTION=forever DEAD_LETTER_RETENTION=21d
 #   podman compose run --rm command beneficiary --data_dir=/data --init
 #   podman compose run --rm switch beneficiary-switch --data_dir=/data --init
 #   podman compose --profile topics up
@@ -106,6 +107,7 @@ services:
       - --peer_secret_file=/secrets/peer
       - --admin_address=0.0.0.0:9092
       - --kafka_brokers=${KAFKA_BROKERS:-kafka:9092}
+      - --kafka_connect=${KAFKA_CONNECT:-http://connect:8083}
       - --bos=${BOS:-uk:bos-uk}
     ports:
       - "127.0.0.1:9094:9092"

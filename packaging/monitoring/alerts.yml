@@ -458,7 +458,7 @@ groups:
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} transactions of BOS have arrived only in part, and that part is shown"
+          summary: "{{ $value }} transactions of BOS have arrived only in part, so their beneficiaries are out of date"
           do: "Check that the connector runs. http://{{ $labels.instance }}/incomplete-transactions names the rows and the repair."
           runbook_url: examples/beneficiary/docs/alerts.md#transactionsincomplete
 

@@ -1,5 +1,5 @@
 # BOS as a captured database: its tables as data, and its rows as commands, by pure functions.
-add_library(beneficiary_capture STATIC bos.cc bos_mapping.cc bos_tables.cc owners.cc)
+add_library(beneficiary_capture STATIC bos.cc bos_mapping.cc bos_tables.cc bos_times.cc owners.cc)
 add_library(beneficiary::capture ALIAS beneficiary_capture)
 target_include_directories(beneficiary_capture PUBLIC ${PROJECT_SOURCE_DIR}/examples)
 target_link_libraries(beneficiary_capture

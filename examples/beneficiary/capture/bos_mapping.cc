@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "beneficiary/capture/bos_times.h"
 #include "beneficiary/commands/v1/commands.pb.h"
 #include "beneficiary/domain/identity.h"
 #include "daybook/base/uuid_source.h"
@@ -196,6 +197,7 @@ absl::StatusOr<MappedCommand> BeneficiaryMapping::Sync(std::string_view key, con
   command.set_instance(instance_);
   command.set_legacy_id(std::string(key));
   *command.mutable_image() = ImageOf(instance_, root);
+  AddChangeTimes(root, command);
   command.set_erase_masked(masked_ == Masked::kErase);
   MappedCommand mapped = ToCommand(command);
   if (!root.row.IsNull(kDaybookId)) mapped.stream = StreamId("beneficiary", root.row.Text(kDaybookId));

@@ -536,7 +536,7 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Sy
   if (masks) agreed = internal::BaseForMasking(s, agreed.value_or(s.bos_image()));
   const BosImage& base = agreed ? *agreed : s.bos_image();
   const std::int64_t updated_at_us = row_touched ? image.updated_at_us() : s.updated_at_us();
-  internal::Conflicts conflicts(c.source(), s);
+  internal::Conflicts conflicts(c, s);
   const ThreeWay w{base, image, s, updated_at_us, masks ? NewWrite::kNone : write, conflicts};
   std::vector<Event> out = Merge(w);
   events::v1::SyncedFromBos synced = Synced(image, w.updated_at_us);
@@ -579,7 +579,7 @@ Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::Un
     TakeParts(c.parts(), ImageForBos(s), before);
   }
   const commands::v1::SyncFromBos none;
-  internal::Conflicts conflicts(none.source(), s);
+  internal::Conflicts conflicts(none, s);
   std::vector<Event> out = Merge({before, s.bos_image(), s, s.bos_image().updated_at_us(), NewWrite::kNone, conflicts});
   if (out.empty()) return daybook::Unchanged{};
   AddPending(s, &s.bos_image(), context, out);

@@ -88,15 +88,29 @@ absl::Status CheckStates(const std::string& name, const json::value& connector) 
 }
 
 // The hash includes the setting's own parameters, such as those of each transform.
-void AddValueSetting(const std::string& setting, const cdc::ConnectorConfiguration& configuration,
-                     ConnectorReport& report) {
+std::uint64_t HashOf(const std::string& setting, const cdc::ConnectorConfiguration& configuration) {
   std::string text = setting;
   for (const auto& [name, value] : configuration) {
     const bool is_predicate = setting == "transforms" && name.starts_with("predicates");
     if (name.starts_with(setting) || is_predicate) absl::StrAppend(&text, "\n", name, "=", value);
   }
+  return Hash64(text);
+}
+
+void AddValueSetting(const std::string& setting, const cdc::ConnectorConfiguration& configuration,
+                     ConnectorReport& report) {
   report.corrupting_setting = setting;
-  report.value_settings[setting] = Hash64(text);
+  report.value_settings[setting] = HashOf(setting, configuration);
+}
+
+// Missing heartbeats and expiring topics lose nothing unnoticed: the gateway reports a silent connector, and stops at
+// a gap.
+void AddLossySettings(const cdc::ConnectorConfiguration& configuration, ConnectorReport& report) {
+  for (const cdc::SettingProblem& problem : report.problems) {
+    const std::string& name = problem.setting;
+    if (name.starts_with("heartbeat.") || name.starts_with("topic.creation.")) continue;
+    if (!report.value_settings.contains(name)) report.lossy_settings[name] = HashOf(name, configuration);
+  }
 }
 
 void CheckValueSettings(const Database& database, const cdc::ConnectorConfiguration& configuration,
@@ -112,7 +126,7 @@ void CheckValueSettings(const Database& database, const cdc::ConnectorConfigurat
         {name, "values can arrive changed. " +
                    (accepted.front().empty() ? "Remove the setting" : "Set it to " + accepted.front())});
   }
-  if (database.is_mirror && !configuration.contains("value.converter")) {
+  if (!configuration.contains("value.converter")) {
     report.problems.push_back({"value.converter",
                                "the worker's converter cannot be checked, and may replace NULL with a column's "
                                "default. Name the converter in the connector"});
@@ -134,12 +148,12 @@ void CheckValueSettings(const Database& database, const cdc::ConnectorConfigurat
 ConnectorReport ReportOf(const json::object& connectors, const Database& database, const Source& source) {
   ConnectorReport report;
   std::vector<std::string> names;
+  cdc::ConnectorConfiguration configuration;
   for (const auto& connector : connectors) {
     const json::value* const config = Find(&connector.value(), {"info", "config"});
     if (TextOf(Find(config, {"topic.prefix"})) != source.prefix) continue;
     names.emplace_back(connector.key());
     if (names.size() > 1) continue;
-    cdc::ConnectorConfiguration configuration;
     for (const auto& setting : config->as_object()) {
       configuration[std::string(setting.key())] = TextOf(&setting.value());
     }
@@ -158,6 +172,7 @@ ConnectorReport ReportOf(const json::object& connectors, const Database& databas
         {"topic.prefix", absl::StrCat("changes of several databases are treated as one database's. Give ",
                                       absl::StrJoin(names, " and "), " prefixes of their own")});
   }
+  AddLossySettings(configuration, report);
   return report;
 }
 

@@ -27,6 +27,7 @@ struct ConnectorReport {
   bool is_reachable = true;             // whether Kafka Connect has responded
   std::string corrupting_setting = {};  // the name of one of the problems that can change values; "" = none
   std::map<std::string, std::uint64_t> value_settings = {};  // all such problems, with hashes of their values
+  std::map<std::string, std::uint64_t> lossy_settings = {};  // the problems that can lose or split changes, likewise
 };
 
 // Reads the answer to GET /connectors?expand=info&expand=status. One report for each source, in their order; a

@@ -14,9 +14,9 @@ DAYBOOK_FLAG(std::string, sources, "Capture", "",
              "the captured databases, each with the prefix of its topics: uk:db-uk,eu:db-eu");
 DAYBOOK_FLAG(std::string, kafka_connect, "Capture", "",
              "the REST address of Kafka Connect, such as http://connect:8083: the gateway checks the settings and "
-             "tasks of its connectors there; empty = it only checks what the records show");
+             "tasks of its connectors there; required with live topics; none = read them unchecked");
 DAYBOOK_FLAG(std::vector<std::string>, accept_connector_settings, "Capture", {},
-             "continue although a connector has gained settings that can change values; the pause names the value");
+             "continue although a connector's settings can change values or lose changes; the pause names the value");
 DAYBOOK_FLAG(absl::Duration, heartbeat_timeout, "Capture", absl::Seconds(30),
              "how long the connector may send neither changes nor heartbeats before it is considered dead: at least "
              "three times its heartbeat.interval.ms; 0 = not monitored");
@@ -65,6 +65,17 @@ absl::StatusOr<SchemaRegistryOptions> ReadRegistrySettings() {
   return registry;
 }
 
+absl::StatusOr<std::string> ReadConnectAddress() {
+  const std::string address = FlagValue(FLAGS_kafka_connect);
+  if (address == "none") return "";
+  if (!address.empty() || FlagValue(FLAGS_sources).empty() || !FlagValue(FLAGS_missing_rows).empty()) return address;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--", SettingName("sources"),
+      " needs --kafka_connect, because a connector's settings can lose changes or mask values without a trace in its "
+      "records. Give the REST address of Kafka Connect, such as http://connect:8083. If your provider offers none, "
+      "check the settings yourself, and set --kafka_connect=none"));
+}
+
 }  // namespace
 
 absl::StatusOr<MissingRowsAction> ReadMissingRowsAction() {
@@ -77,7 +88,7 @@ absl::StatusOr<LiveGatewayOptions> ReadLiveSettings(const Database& database) {
   absl::StatusOr<std::vector<Source>> sources = ParseSources(database, FlagValue(FLAGS_sources));
   if (!sources.ok()) return Annotate(sources.status(), "--" + SettingName("sources"));
   live.sources = *std::move(sources);
-  live.connect_address = FlagValue(FLAGS_kafka_connect);
+  DAYBOOK_ASSIGN_OR_RETURN(live.connect_address, ReadConnectAddress());
   DAYBOOK_ASSIGN_OR_RETURN(live.schema_registry, ReadRegistrySettings());
   live.accept_connector_settings = FlagValue(FLAGS_accept_connector_settings);
   live.heartbeat_timeout = FlagValue(FLAGS_heartbeat_timeout);

@@ -1,6 +1,9 @@
 #ifndef DAYBOOK_CDC_AGGREGATE_MAPPING_H_
 #define DAYBOOK_CDC_AGGREGATE_MAPPING_H_
 
+#include <cstddef>
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,10 +16,18 @@
 
 namespace daybook::cdc {
 
+// When the source committed a row's values, in microseconds. 0 means unknown, as for a value from a snapshot.
+struct RowTimes {
+  std::int64_t inserted_us = 0;
+  std::map<std::size_t, std::int64_t> updated_us = {};  // by the column's index, if it has changed since
+};
+inline const RowTimes kUnknownTimes;
+
 // A row with the rows placed below it; children are in the order of their keys. Thread safety: a view, const.
 struct RowTree {
   RowView row;
   std::vector<std::pair<std::string_view, std::vector<RowTree>>> below;  // by placement name, every placement present
+  const RowTimes* times = &kUnknownTimes;                                // a mirror keeps none
 
   // The rows of a placement. Aborts if the shape has none of that name here.
   const std::vector<RowTree>& Many(std::string_view placement) const;

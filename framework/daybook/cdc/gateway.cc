@@ -22,7 +22,7 @@ constexpr char kFormat = 1;
 constexpr std::size_t kCachedAggregatesMax = 100'000;
 
 // First bytes of the keys of the table cdc.state; 'c', 'i', 't', 'x' and 'y' are Transactions', 's' is the snapshot's,
-// 'r' the restarts', 'w' the shared work's, 'a' the resend's, 'e' the truncations'.
+// 'r' the restarts', 'w' the shared work's, 'a' the resend's, 'e' the truncations', 'g' the gap's.
 constexpr char kFormatEntry = 'm';
 constexpr char kPositionEntry = 'p';
 constexpr std::uint64_t kDigestOfTopicBytes = 1;  // follows the digest in a position
@@ -126,7 +126,7 @@ absl::Status Gateway::Impl::Load(CommandSink* sink) {
                                               options.commands_in_flight_max);
   DAYBOOK_RETURN_IF_ERROR(outbox->Load());
   DAYBOOK_RETURN_IF_ERROR(transactions->Load(*kv, now));
-  if (const auto listed = static_cast<std::int64_t>(transactions->abandoned().size()); listed > 0) {
+  if (const auto listed = static_cast<std::int64_t>(transactions->listed().size()); listed > 0) {
     Log(LogLevel::kWarning, "source transactions are still incomplete: see /incomplete-transactions",
         {{"gateway", options.name}, {"count", listed}});
   }
@@ -153,6 +153,7 @@ absl::Status Gateway::Impl::Load(CommandSink* sink) {
   DAYBOOK_RETURN_IF_ERROR(bad_lines.Load(*kv, state_table));
   DAYBOOK_RETURN_IF_ERROR(LoadSnapshot());
   DAYBOOK_RETURN_IF_ERROR(LoadRestart());
+  DAYBOOK_RETURN_IF_ERROR(LoadGap());
   DAYBOOK_RETURN_IF_ERROR(LoadShared());
   DAYBOOK_RETURN_IF_ERROR(LoadResend());
   DAYBOOK_RETURN_IF_ERROR(LoadTruncations());
@@ -247,6 +248,9 @@ absl::Status Gateway::Impl::IngestBatch(std::span<const Record> records) {
       continue;
     }
     place = position == positions.end() ? Place() : position->second;
+    const std::int64_t expected = position == positions.end() ? 0 : place.offset + 1;
+    const absl::Duration age = absl::Milliseconds(read_at.millis() - record.timestamp_ms);
+    if (record.offset > expected && age > options.transaction_timeout) gap_at = now;
     deleted_before = std::exchange(place.deleted_key, 0);
     time_before = place.timestamp_ms;
     place.offset = record.offset;
@@ -282,6 +286,7 @@ void Gateway::Impl::AppendState(store::WriteBatch& batch) {
   bad_lines.AppendTo(state_table, batch);
   AppendSnapshot(batch);
   AppendRestart(batch);
+  AppendGap(batch);
   AppendResend(batch);
   AppendTruncations(batch);
   if (!std::exchange(mismatch_stored, true)) batch.Put(state_table, StateKey(kMismatchEntry, ""), count.mismatch);
@@ -388,11 +393,11 @@ absl::Status Gateway::Impl::Fail(const absl::Status& status) {
 void Gateway::Impl::UpdateCounters() {
   count.published = outbox->published();
   count.outbox = outbox->size();
-  count.dirty = dirty.size();
   count.held = held.size();
   count.resending = resend_from.has_value();
-  count.open_transactions = transactions->size();
+  count.open_transactions = transactions->unlisted_count();
   ShowIncomplete();
+  count.dirty = dirty.size() - std::min<std::size_t>(count.blocked, dirty.size());
   count.parked = parked.size();
   const Timestamp at = options.clock->Now();
   // A first load parks very many for a short time: then now and then is often enough.
@@ -484,8 +489,8 @@ absl::Status Gateway::Flush() {
   do {
     status = Tick();
   } while (status.ok() &&
-           (g.dirty.size() > g.held.size() || !g.fan_outs.empty() || std::ranges::any_of(g.truncations, is_deleting) ||
-            (g.resend_from && g.role == Role::kActive)));
+           (!g.ready.empty() || !g.due.empty() || !g.fan_out_order.empty() ||
+            std::ranges::any_of(g.truncations, is_deleting) || (g.resend_from && g.role == Role::kActive)));
   g.flushing = false;
   return status;
 }

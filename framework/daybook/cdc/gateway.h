@@ -60,7 +60,7 @@ struct GatewayOptions {
   TransactionMode transactions = TransactionMode::kMetadata;
   absl::Duration quiet_period = absl::Milliseconds(50);    // debounce: emitted after this long without a change
   absl::Duration delay_max = absl::Seconds(1);             // debounce: emitted after this long in any case
-  absl::Duration transaction_timeout = absl::Seconds(30);  // then what has arrived of a transaction is sent
+  absl::Duration transaction_timeout = absl::Seconds(30);  // then a transaction is listed as incomplete
   absl::Duration parked_ttl = absl::InfiniteDuration();    // a parked aggregate is also written as a dead letter
   std::string unavailable_value = "__debezium_unavailable_value";
 
@@ -107,7 +107,7 @@ struct GatewayCounters {
   std::uint64_t outbox = 0;             // waiting or in flight
   std::uint64_t dirty = 0;              // aggregates changed and not yet emitted
   std::uint64_t held = 0;               // of those: a standby waits until the active one's command is read back
-  std::uint64_t open_transactions = 0;  // incomplete
+  std::uint64_t open_transactions = 0;  // incomplete, and not listed yet
   std::uint64_t parked = 0;             // aggregates waiting for a row
   absl::Duration oldest_parked;
   std::uint64_t incomplete = 0;                  // of the parked: a value was left out and is not known (rule R9)
@@ -117,11 +117,12 @@ struct GatewayCounters {
   std::uint64_t setting_problems = 0;            // seen in the first records of each topic: see connector_settings.h
   bool resending = false;                        // Resend has not reached the last aggregate yet
   std::uint64_t incomplete_transactions = 0;     // see IncompleteTransaction
+  std::uint64_t blocked = 0;                     // aggregates that wait for these; not in `dirty`
   std::string mismatch = {};                     // in a mirror, why a row last became incomplete
 };
 
-// A source transaction that the gateway stopped waiting for, at the time-out or in Flush (rule R4). Commands may show a
-// part of it. It is listed, also after a restart, until its rest arrives or a later full snapshot has been checked.
+// A source transaction that was incomplete at the timeout or in Flush (rule R4). Its aggregates wait, also after a
+// restart, until its rest arrives, or until the stored rows match a later full snapshot.
 struct IncompleteTransaction {
   static constexpr std::size_t kListedMax = 1000;  // transactions
   static constexpr std::size_t kNamedMax = 100;    // rows, and aggregates, of one transaction
@@ -136,7 +137,7 @@ struct IncompleteTransaction {
   Timestamp since;
   std::vector<Table> tables;
   std::vector<std::string> rows;        // that arrived, as "table key". The keys of the others are not known
-  std::vector<std::string> aggregates;  // that waited for it, as "name key"
+  std::vector<std::string> aggregates;  // that wait for it, as "name key"
 };
 using IncompleteTransactions = std::shared_ptr<const std::vector<IncompleteTransaction>>;
 
@@ -199,7 +200,7 @@ struct Published {
 //      it and all before it are durable; it leaves the outbox only when it is acknowledged. Other batches are not
 //      synced: after a crash of the machine their records are read again, and what was published of them is read back.
 //   3. The final state does not depend on how the partitions interleave.
-//   4. With transaction metadata no command shows a part of a transaction unless it is listed as incomplete.
+//   4. With transaction metadata no command shows a part of a transaction.
 //   5. A record that cannot be understood is durable among the dead letters before the position moves past it.
 //   6. After an error of the KeyValue every call returns that error: open a new Gateway.
 //   7. Of gateways over the same topics, each with a KeyValue of its own, one active at a time: given all that was
@@ -232,7 +233,7 @@ class Gateway {
   // Rule R16: while `cause` is not empty, every row that is read is held back, because its values may be wrong.
   void DistrustValues(std::string cause);
 
-  // Emits everything that is open, also of incomplete transactions. Parked aggregates stay parked.
+  // Emits all changes without debouncing, and lists the open transactions. Their aggregates, and parked ones, wait.
   absl::Status Flush();
 
   // Ticks until the outbox is empty. kDeadlineExceeded with the number left.

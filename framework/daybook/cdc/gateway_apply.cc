@@ -21,7 +21,7 @@ Gateway::Impl::Cause Gateway::Impl::CauseOf(const Change& c) const {
     if (!replayed) cause.from = {c.mark ? c.mark->transaction : 0, c.lsn.value_or(0), read_at};
   }
   if (c.mark && options.transactions == TransactionMode::kMetadata &&
-      !transactions->WasCompleted(c.mark->transaction) && !transactions->IsAbandoned(c.mark->transaction)) {
+      !transactions->WasCompleted(c.mark->transaction)) {
     cause.transaction = c.mark->transaction;
     cause.debounced = false;
   }
@@ -136,7 +136,7 @@ void Gateway::Impl::CheckConnectorVersion(const Change& c) {
 void Gateway::Impl::NoteEnd(const Change& c) {
   if (options.transactions != TransactionMode::kMetadata) return;
   if (replayed) {
-    if (transactions->IsOpen(c.transaction) || transactions->IsAbandoned(c.transaction)) transactions->Ended(c, 0, now);
+    if (transactions->IsOpen(c.transaction)) transactions->Ended(c, 0, now);
     return;
   }
   if (std::exchange(place.count, restart.number) < restart.number) place.lsn = 0;
@@ -198,8 +198,7 @@ absl::Status Gateway::Impl::ApplyRow(Change& c) {
     ++count.skipped_by_lsn;
     if (is_read) NoteSnapshot(c);
     // A second delivery: it may complete its transaction, never open one.
-    const bool is_awaited =
-        c.mark && (transactions->IsOpen(c.mark->transaction) || transactions->IsAbandoned(c.mark->transaction));
+    const bool is_awaited = c.mark && transactions->IsOpen(c.mark->transaction);
     if (is_awaited || was_forgotten) CountArrival(c, "");
     return absl::OkStatus();
   }
@@ -238,6 +237,7 @@ absl::Status Gateway::Impl::ApplyRow(Change& c) {
       row.unknown.clear();
     }
     if (options.is_mirror || !distrust.empty()) NoteMismatch(c, row);
+    if (!options.is_mirror) NoteChangeTimes(c, row);
     row.exists = true;
     row.held = false;
     row.moved_to.clear();
@@ -265,6 +265,18 @@ void Gateway::Impl::NoteVersion(const Change& c, StoredRow& row) {
   row.transaction = c.mark ? c.mark->transaction : 0;
   row.committed_before = c.committed_before.value_or(0);
   row.time_us = c.source_time_us;
+}
+
+// Call it while `row` still has its earlier values.
+void Gateway::Impl::NoteChangeTimes(const Change& c, StoredRow& row) {
+  const std::int64_t time_us = c.operation == Operation::kSnapshotRead ? 0 : c.source_time_us;
+  if (c.operation == Operation::kCreate || row.values.size() != c.values.size()) {
+    row.times = {.inserted_us = c.operation == Operation::kCreate ? time_us : 0};
+    return;
+  }
+  for (std::size_t column = 0; column < c.values.size(); ++column) {
+    if (c.values[column] != row.values[column]) row.times.updated_us[column] = time_us;
+  }
 }
 
 // A compacted topic keeps only the last record of a key, so that a tombstone may be all that is left of a delete.

@@ -29,7 +29,7 @@ bool Gateway::Impl::IsDue(const Dirty& entry, absl::Duration at) const {
 
 void Gateway::Impl::CloseTransactions(const std::vector<std::uint64_t>& ids) {
   for (const std::uint64_t id : ids) {
-    if (transactions->IsAbandoned(id)) ResolveIncomplete(id, "its rest has arrived");
+    if (transactions->IsListed(id)) ResolveIncomplete(id, "its rest has arrived");
     if (transactions->IsOpen(id)) ReleaseWaiters(id, transactions->Close(id));
   }
 }
@@ -58,17 +58,7 @@ void Gateway::Impl::ReleaseWaiters(std::uint64_t id, const internal::Transaction
 absl::Status Gateway::Impl::EmitDue(absl::Duration at) {
   std::size_t budget = options.emissions_per_batch_max;
   CloseTransactions(transactions->TakeComplete());
-  std::vector<std::uint64_t> overdue;
-  if (flushing) {
-    overdue = transactions->Open();
-  } else if (at - behind_at >= options.transaction_timeout) {
-    overdue = transactions->Overdue(at, options.transaction_timeout);
-  }
-  if (!flushing) count.transactions_timed_out += overdue.size();
-  for (const std::uint64_t id : overdue) {
-    if (transactions->IsOpen(id)) ReleaseWaiters(id, AbandonTransaction(id));
-  }
-  if (!overdue.empty()) ResolveIncompleteBySnapshot();
+  HandleOverdue(at);
   DAYBOOK_RETURN_IF_ERROR(RunFanOuts(options.fan_out_chunk));
   DAYBOOK_RETURN_IF_ERROR(MarkForResend());
   DAYBOOK_RETURN_IF_ERROR(ForgetLastCommands());
@@ -116,7 +106,7 @@ absl::StatusOr<Gateway::Impl::Attempt> Gateway::Impl::TryEmit(const std::string&
 absl::StatusOr<RowTree> Gateway::Impl::Assemble(int node_index, std::string_view key, const StoredRow& row,
                                                 Assembly& assembly) {
   const Catalog::Node& node = catalog.nodes()[static_cast<std::size_t>(node_index)];
-  RowTree tree{RowView(&catalog.tables()[static_cast<std::size_t>(node.table)], &row.values), {}};
+  RowTree tree{RowView(&catalog.tables()[static_cast<std::size_t>(node.table)], &row.values), {}, &row.times};
   const std::string id = RowId(node.table, key);
   assembly.versions.append(id);
   AppendVarint(assembly.versions, row.lsn);

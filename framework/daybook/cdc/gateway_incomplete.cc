@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -9,15 +10,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/log.h"
+#include "daybook/base/status.h"
 #include "daybook/cdc/internal/gateway_impl.h"
 
 namespace daybook::cdc {
 
-using internal::Transactions;
-
 namespace {
 
-std::string TransactionName(std::uint64_t id) { return id == Transactions::kUnlisted ? "unlisted" : absl::StrCat(id); }
+constexpr std::string_view kGapEntry = "g";  // a key of the table cdc.state
 
 // "public.core_bank 1 of 2"
 void AppendTableCount(std::string* out, const IncompleteTransaction::Table& table) {
@@ -34,39 +34,74 @@ bool MayLackChangesOf(const IncompleteTransaction& transaction, const std::strin
 
 }  // namespace
 
-Transactions::Closed Gateway::Impl::AbandonTransaction(std::uint64_t id) {
-  if (!transactions->IsNew(id)) return transactions->Close(id);
+absl::Status Gateway::Impl::LoadGap() {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> stored, kv->Get(state_table, kGapEntry));
+  is_gap_stored = stored.has_value();
+  if (is_gap_stored) gap_at = now;
+  return absl::OkStatus();
+}
+
+void Gateway::Impl::AppendGap(store::WriteBatch& batch) {
+  if (std::exchange(is_gap_stored, gap_at.has_value()) == gap_at.has_value()) return;
+  if (gap_at) {
+    batch.Put(state_table, kGapEntry, "");
+  } else {
+    batch.Delete(state_table, kGapEntry);
+  }
+}
+
+// Returns the transactions that have become overdue.
+std::vector<std::uint64_t> Gateway::Impl::TakeOverdue(absl::Duration at) {
+  if (flushing) return transactions->Unlisted();
+  if (at - behind_at < options.transaction_timeout) return {};
+  std::vector<std::uint64_t> overdue = transactions->Overdue(at, options.transaction_timeout);
+  count.transactions_timed_out += overdue.size();
+  return overdue;
+}
+
+void Gateway::Impl::HandleOverdue(absl::Duration at) {
+  // Compaction removes a change only if a later one replaces it, so the rows are right once a backlog has been read.
+  const bool follows_gap = gap_at && !flushing;
+  for (const std::uint64_t id : TakeOverdue(at)) {
+    if (!transactions->IsOpen(id)) continue;
+    if (!transactions->IsNew(id) || (follows_gap && !transactions->IsUnfinished(id))) {
+      ReleaseWaiters(id, transactions->Close(id));
+    } else {
+      ListIncomplete(id);
+    }
+  }
+  if (gap_at && (flushing || at - std::max(*gap_at, behind_at) >= 2 * options.transaction_timeout)) gap_at.reset();
+  ResolveIncompleteBySnapshot();
+}
+
+void Gateway::Impl::ListIncomplete(std::uint64_t id) {
   // A gateway that reads old topics may already have read the snapshot that repaired the transaction.
   const std::uint64_t lsn = transactions->LsnOf(id);
   const bool is_repaired = lsn > 0 && lsn < snapshot.lsn && snapshot.count == restart.number;
-  const bool had_unlisted = transactions->IsAbandoned(Transactions::kUnlisted);
-  Transactions::Closed closed = transactions->Abandon(id, {options.clock->Now(), is_repaired ? 0 : snapshot.lsn, {}});
-  if (transactions->IsAbandoned(id)) {
-    const std::vector<IncompleteTransaction::Table> tables = transactions->Describe(id).tables;
-    Log(LogLevel::kWarning,
-        "a source transaction is incomplete, and a part of it is sent: see /incomplete-transactions",
-        {{"gateway", options.name},
-         {"transaction", TransactionName(id)},
-         {"lacks", std::string(!tables.empty() && tables.front().expected ? "changes" : "END")},
-         {"arrived", absl::StrJoin(tables, ", ", AppendTableCount)}});
-  } else if (!had_unlisted) {
-    Log(LogLevel::kWarning, "more source transactions are incomplete than can be listed: take a full snapshot",
-        {{"gateway", options.name}, {"transaction", TransactionName(id)}});
-  }
-  return closed;
+  transactions->List(id, {options.clock->Now(), is_repaired ? 0 : snapshot.lsn});
+  may_resolve_incomplete = true;
+  if (transactions->listed().size() > IncompleteTransaction::kListedMax) return;
+  const std::vector<IncompleteTransaction::Table> tables = transactions->Describe(id).tables;
+  Log(LogLevel::kWarning, "a source transaction is incomplete, so its aggregates wait: see /incomplete-transactions",
+      {{"gateway", options.name},
+       {"transaction", absl::StrCat(id)},
+       {"lacks", std::string(!tables.empty() && tables.front().expected ? "changes" : "END")},
+       {"arrived", absl::StrJoin(tables, ", ", AppendTableCount)}});
 }
 
 void Gateway::Impl::ResolveIncomplete(std::uint64_t id, std::string_view how) {
-  transactions->Close(id);
+  ReleaseWaiters(id, transactions->Close(id));
   Log(LogLevel::kInfo, "an incomplete source transaction is resolved",
-      {{"gateway", options.name}, {"transaction", TransactionName(id)}, {"how", std::string(how)}});
+      {{"gateway", options.name}, {"transaction", absl::StrCat(id)}, {"how", std::string(how)}});
 }
 
-// A full snapshot brings the lost inserts and updates. Lost deletes become rows that the snapshot lacks (rule R12).
+// A full snapshot brings the lost inserts and updates. Lost deletes become rows that the snapshot lacks (rule R12), so
+// these must be gone too.
 void Gateway::Impl::ResolveIncompleteBySnapshot() {
-  if (snapshot.stage != SnapshotCheck::Stage::kChecked) return;
+  if (snapshot.stage != SnapshotCheck::Stage::kChecked || snapshot.missing > 0) return;
+  if (!std::exchange(may_resolve_incomplete, false)) return;
   std::vector<std::uint64_t> repaired;
-  for (const auto& [id, note] : transactions->abandoned()) {
+  for (const auto& [id, note] : transactions->listed()) {
     const auto is_left_out = [this, id = id](int table) {
       return MayLackChangesOf(transactions->Describe(id), catalog.tables()[static_cast<std::size_t>(table)].name);
     };
@@ -79,10 +114,19 @@ void Gateway::Impl::ResolveIncompleteBySnapshot() {
 }
 
 void Gateway::Impl::ShowIncomplete() {
-  if (!transactions->TakeAbandonedChanged()) return;
+  count.incomplete_transactions = transactions->listed().size();
+  const bool is_long = count.incomplete_transactions > IncompleteTransaction::kListedMax;
+  if ((is_long && now - incomplete_shown_at < absl::Seconds(1)) || !transactions->TakeListedChanged()) return;
+  incomplete_shown_at = now;
+  count.blocked = transactions->CountWaitersOfListed();
   auto listed = std::make_shared<std::vector<IncompleteTransaction>>();
-  for (const auto& [id, note] : transactions->abandoned()) listed->push_back(transactions->Describe(id));
-  count.incomplete_transactions = listed->size();
+  for (const auto& [id, note] : transactions->listed()) {
+    if (listed->size() == IncompleteTransaction::kListedMax) {
+      listed->push_back({.since = note.since});
+      break;
+    }
+    listed->push_back(transactions->Describe(id));
+  }
   absl::MutexLock lock(&mu);
   published_incomplete = std::move(listed);
 }

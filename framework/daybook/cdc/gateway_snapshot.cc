@@ -187,6 +187,7 @@ void Gateway::Impl::EndLook() {
   snapshot.looked_to.clear();
   snapshot.stored = false;
   snapshot.shown = false;
+  may_resolve_incomplete = true;
   ResolveIncompleteBySnapshot();
 }
 

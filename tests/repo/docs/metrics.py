@@ -52,7 +52,8 @@ PROCESSES = [
     ("payee", {"partitions": "2"}, ("http", "grpc", "admin")),
     ("beneficiary", {}, ("http", "grpc", "admin")),
     ("beneficiary", {**ROLES["command"], "kafka_brokers": "{server}"}, ("admin",)),
-    ("beneficiary", {**ROLES["gateway"], "kafka_brokers": "{server}", "bos": "uk:bos"}, ("admin",)),
+    ("beneficiary", {**ROLES["gateway"], "kafka_brokers": "{server}", "bos": "uk:bos", "kafka_connect": "none"},
+     ("admin",)),
     ("beneficiary-switch", {"bos_address": "{server}", "daybook_address": "{server}"}, ("http", "admin")),
 ]
 

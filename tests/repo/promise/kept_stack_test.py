@@ -23,7 +23,8 @@ BENEFICIARY = ""
 ROLES = {
     "beneficiary-command": ("--consume_commands", "--publish_events", "--http_address=", "--grpc_address=",
                             f"--outcome_retention={kept.OUTCOME_RETENTION}"),
-    "beneficiary-gateway": ("--gateway_only", "--bos=uk:bos", "--heartbeat_timeout=0s"),  # no connector runs here
+    "beneficiary-gateway": ("--gateway_only", "--bos=uk:bos", "--heartbeat_timeout=0s",  # no connector runs here
+                            "--kafka_connect=none"),
     "beneficiary-query": ("--queries_only", "--compat_instance=uk"),
 }
 SENT = 20

@@ -19,12 +19,12 @@ SWEEP = {"erasure_sweep": "24h", "erasure_register": "{folder}/register"}
 PARTNERS = {"validator_url": "http://{upstream}", "bank_url": "http://{upstream}", "open_access": "true"}
 # PROGRAM or PROGRAM+VARIANT, with its edges and settings. A stand-in listens at {upstream}.
 CONFIGURATIONS: dict[str, tuple[Sequence[str], dict[str, str]]] = {
-    "beneficiary": (ALL_EDGES, {**KAFKA, "bos": "uk:bos", "write_back_address": "{upstream}",
+    "beneficiary": (ALL_EDGES, {**KAFKA, "bos": "uk:bos", "kafka_connect": "none", "write_back_address": "{upstream}",
                                 "write_back_instance": "uk", "subscriptions": "true", **SWEEP}),
     "beneficiary+cluster": (ALL_EDGES, {**CLUSTER, "cluster": "journal"}),
     "beneficiary+commands": (("admin",), {**KAFKA, "consume_commands": "true", "publish_events": "true",
                                           "http_address": "", "grpc_address": ""}),
-    "beneficiary+gateway": (("admin",), {**KAFKA, "gateway_only": "true", "bos": "uk:bos"}),
+    "beneficiary+gateway": (("admin",), {**KAFKA, "gateway_only": "true", "bos": "uk:bos", "kafka_connect": "none"}),
     "beneficiary+topics": (ALL_EDGES, {**KAFKA, "queries_only": "true"}),
     "beneficiary+queries": (ALL_EDGES, {"queries_only": "true", "events_from": "command_side", "partitions": "2",
                                         "writes_address": "{upstream}"}),
@@ -42,7 +42,7 @@ CONFIGURATIONS: dict[str, tuple[Sequence[str], dict[str, str]]] = {
     "daybook-archive+kafka": (ALL_EDGES, {**KAFKA, "topics": "orders"}),
     "daybook-mongo": (("admin",), {**KAFKA, "uri": "mongodb://{upstream}/", "collection": "insurance.quotes",
                                    "entity": "quote", "topic": "quotes.events"}),
-    "daybook-tables": (ALL_EDGES, {**KAFKA, "plan": str(PLAN), "sources": "eu", **SWEEP}),
+    "daybook-tables": (ALL_EDGES, {**KAFKA, "plan": str(PLAN), "sources": "eu", "kafka_connect": "none", **SWEEP}),
 }
 OPTIONAL = ("daybook-mongo", "daybook-tables")  # CMake leaves them out if their client libraries are missing
 

@@ -128,4 +128,5 @@ class IntegrationsTest(OperatorsCase):
                                "--grpc_address=", edges=("admin",))
         self.wait_ready(self.example("beneficiary", brokers, "--queries_only",
                                      f"--upstream_admin=https://{address(command, 'admin')}"))
-        self.example("beneficiary", brokers, "--gateway_only", "--bos=uk:bos-uk", edges=("admin",))
+        self.example("beneficiary", brokers, "--gateway_only", "--bos=uk:bos-uk", "--kafka_connect=none",
+                     edges=("admin",))

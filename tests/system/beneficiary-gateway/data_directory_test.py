@@ -18,7 +18,8 @@ from stack.daybook import ROLES, role_flags, with_retentions
 
 BENEFICIARY = ""
 # Without brokers, a new query service must be told the number of partitions.
-FLAGS = {"gateway": ["--bos=uk:bos-uk"], "query": ["--partitions=2", "--http_address=127.0.0.1:0", "--grpc_address="]}
+FLAGS = {"gateway": ["--bos=uk:bos-uk", "--kafka_connect=none"],
+         "query": ["--partitions=2", "--http_address=127.0.0.1:0", "--grpc_address="]}
 
 
 class DataDirectoryTest(unittest.TestCase):

@@ -79,7 +79,7 @@ class PruneMissingTest(unittest.TestCase):
     def test_a_row_is_shown_and_forgotten_only_on_demand(self):
         self.send_snapshot(10, [7, 8, 9])
         gateway = kill_test.Command(BENEFICIARY, self.folder / "data", self.broker.bootstrap, "--bos=uk:bos-uk",
-                                    role="gateway")
+                                    "--kafka_connect=none", role="gateway")
         self.addCleanup(gateway.kill)
         gateway.wait("the first snapshot", lambda: gateway.metric("gateway_commands") == 3, 120)
         key, change = row_of_snapshot(9, 15, "false")
@@ -91,7 +91,7 @@ class PruneMissingTest(unittest.TestCase):
 
         self.send_snapshot(20, [7, 9])
         gateway.wait("the second snapshot", lambda: gateway.metric("gateway_rows_missing_from_snapshot") == 1)
-        self.assertEqual(gateway.metric("gateway_incomplete_transactions"), 0)
+        self.assertEqual(gateway.metric("gateway_incomplete_transactions"), 1, "the missing row may be its lost delete")
 
         shown = self.prune(gateway)
         self.assertIn("uk  public.clients_client 8\n", shown)
@@ -102,6 +102,7 @@ class PruneMissingTest(unittest.TestCase):
         gateway.wait("the command that forgets the client", lambda: len(self.commands()) == 4)
         self.assertIn("Forget", dict(self.commands()[-1]["headers"])["ce_type"])
         self.assertEqual(self.prune(gateway, "--yes"), "uk: the newest snapshot lacks 0 rows\n")
+        self.assertEqual(gateway.metric("gateway_incomplete_transactions"), 0)
 
 
 if __name__ == "__main__":

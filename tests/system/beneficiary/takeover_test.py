@@ -169,7 +169,8 @@ class TakeoverTest(unittest.TestCase):
         for name, lock, flags in (("beneficiary", "events/0/LOCK", []), ("beneficiary", "read-models/LOCK", []),
                                   ("beneficiary", "events/1-of-2/LOCK", ["--partitions=2"]),
                                   ("beneficiary", "events/0/LOCK", [brokers, "--consume_commands", "--publish_events"]),
-                                  ("beneficiary", "gateway-uk/LOCK", [brokers, "--gateway_only", "--bos=uk:bos-uk"]),
+                                  ("beneficiary", "gateway-uk/LOCK",
+                                   [brokers, "--gateway_only", "--bos=uk:bos-uk", "--kafka_connect=none"]),
                                   ("beneficiary", "read-models/LOCK", [brokers, "--queries_only"]),
                                   ("beneficiary-switch", "lock", [])):
             with self.subTest(lock=lock, flags=flags), tempfile.TemporaryDirectory(prefix="daybook-wait-") as data_dir:

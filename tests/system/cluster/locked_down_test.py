@@ -63,7 +63,7 @@ class LockedDownTest(unittest.TestCase):
 
     def arguments(self, user: str, *flags: str) -> tuple[str, str, list[str], tuple[str, ...]]:
         edges = ("admin",) if user in ("command", "gateway") else ("rest", "grpc", "admin")
-        own = ["--bos=uk:bos-uk"] if user == "gateway" else []
+        own = ["--bos=uk:bos-uk", "--kafka_connect=none"] if user == "gateway" else []
         role = [] if user == SASL_USER else role_flags(user)
         all_flags = [*role, *self.kafka.flags(user), *own, *flags]
         return str(PROGRAMS / "beneficiary"), str(self.directory / user), all_flags, edges

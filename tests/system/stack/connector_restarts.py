@@ -144,7 +144,8 @@ class Run:
                 *(f"{what}: no END counts the {size} changes of {one}" for one, size in set(sizes.items()) - ends)]
 
     def differences(self, binaries: pathlib.Path) -> list[str]:
-        flags = {"bos": f"{self.source.instance}:{self.source.prefix}", "kafka_brokers": self.stack.kafka.bootstrap}
+        flags = {"bos": f"{self.source.instance}:{self.source.prefix}", "kafka_brokers": self.stack.kafka.bootstrap,
+                 "kafka_connect": "none"}
         service = Service(self.stack.directory / "beneficiary", "beneficiary", binaries / "beneficiary", lambda: flags,
                           ("http", "grpc", "admin"))
         try:

@@ -102,7 +102,8 @@ class MigrationTest(unittest.TestCase):
 
     def test_from_a_capturing_service(self) -> None:
         capturing = Service(self.stack.directory / "capturing", "capturing", self.service.binary, lambda: {
-            "bos": "uk:bos", "kafka_brokers": self.stack.kafka.bootstrap, "write_back_instance": "uk",
+            "bos": "uk:bos", "kafka_connect": "none",
+            "kafka_brokers": self.stack.kafka.bootstrap, "write_back_instance": "uk",
             "write_back_address": f"{HOST}:{self.stack.bos[0].port}"}, API_EDGES)
         self.addCleanup(capturing.stop)
         capturing.start()

@@ -29,7 +29,8 @@ class MoveWritesLiveTest(unittest.TestCase):
         self.bos = self.stack.bos[0]
         bos = self.bos.url.removeprefix("http://")
         self.service = Service(path / "beneficiary", "beneficiary", SERVICE, lambda: {
-            "bos": "uk:bos", "kafka_brokers": self.stack.kafka.bootstrap, "write_back_address": bos,
+            "bos": "uk:bos", "kafka_connect": "none",
+            "kafka_brokers": self.stack.kafka.bootstrap, "write_back_address": bos,
             "write_back_instance": "uk"}, ("http", "grpc", "admin"))
         self.addCleanup(self.service.remove)
         self.service.start()

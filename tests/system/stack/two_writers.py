@@ -53,10 +53,12 @@ class Run:
         self.stack = Stack(self.directory / "stack")
         self.bos = self.stack.bos[0]
         self.service = Service(self.directory / "beneficiary", "beneficiary", service, lambda: {
-            "bos": "uk:bos", "kafka_brokers": self.stack.kafka.bootstrap, "write_back_address": self.bos_address(),
+            "bos": "uk:bos", "kafka_connect": "none",
+            "kafka_brokers": self.stack.kafka.bootstrap, "write_back_address": self.bos_address(),
             "write_back_instance": "uk", "switch_admin": self.switch_admin()}, ("http", "grpc", "admin"))
         self.follower = Service(self.directory / "follower", "beneficiary", service, lambda: {
-            "bos": "uk:bos", "kafka_brokers": self.stack.kafka.bootstrap}, ("http", "grpc", "admin"))
+            "bos": "uk:bos", "kafka_connect": "none",
+            "kafka_brokers": self.stack.kafka.bootstrap}, ("http", "grpc", "admin"))
         tool = shutil.copy(binaries.resolve().parents[1] / TOOL, self.directory / "daybook.bin")
         self.restores = Restores(pathlib.Path(tool), self.service)
         self.switch = Service(

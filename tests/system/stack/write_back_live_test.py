@@ -43,7 +43,8 @@ class WriteBackLiveTest(unittest.TestCase):
         cls.stack.up(clients=3, beneficiaries=12)
         cls.bos = cls.stack.bos[0]
         cls.service = Service(path / "beneficiary", "beneficiary", PROGRAMS["beneficiary"], lambda: {
-            "bos": "uk:bos", "kafka_brokers": cls.stack.kafka.bootstrap,
+            "bos": "uk:bos", "kafka_connect": "none",
+            "kafka_brokers": cls.stack.kafka.bootstrap,
             "write_back_address": cls.bos.url.removeprefix("http://"), "write_back_instance": "uk"},
             ("http", "grpc", "admin"))
         cls.restores = Restores(PROGRAMS["daybook"], cls.service)

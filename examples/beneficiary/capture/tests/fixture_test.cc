@@ -45,6 +45,40 @@ TEST_P(FixtureTest, CommandsLeaveWhatSqlSeesAtTheEnd) {
   EXPECT_EQ(counters.published, sink_.commands.size());
 }
 
+// Returns the commit time of each beneficiary's last change of name, by its key in BOS.
+std::map<std::string, std::int64_t> RenamedAt(const Fixture& fixture) {
+  std::map<std::string, boost::json::value> names;
+  std::map<std::string, std::int64_t> times;
+  for (const OwnedRecord& record : fixture.records) {
+    if (!record.value || !record.topic.ends_with("beneficiaries_beneficiary")) continue;
+    const boost::json::value parsed = boost::json::parse(*record.value);
+    const boost::json::value& change = parsed.as_object().contains("payload") ? parsed.at("payload") : parsed;
+    if (change.at("after").is_null()) continue;
+    const std::string key = boost::json::serialize(change.at("after").at("id"));
+    const boost::json::value& name = change.at("after").at("name");
+    if (std::exchange(names[key], name) != name && change.at("op") == "u") {
+      times[key] = change.at("source").at("ts_us").as_int64();
+    }
+  }
+  return times;
+}
+
+TEST_P(FixtureTest, ACommandOfManyCommitsHasEachFieldsOwnCommitTime) {
+  Rig gateway(fixture_, kv_.get(), &sink_, &clock_);
+  ASSERT_EQ(IngestAll(*gateway, Views(fixture_.records), fixture_.records.size()), absl::OkStatus());
+  const std::map<std::string, std::int64_t> expected = RenamedAt(fixture_);
+  int compared = 0;
+  for (const auto& [id, sync] : FoldAll(sink_.commands).beneficiaries) {
+    std::map<std::string, std::int64_t> times;
+    for (const auto& change : sync.changes()) times[change.field()] = change.time_us();
+    const auto renamed = expected.find(sync.legacy_id());
+    if (renamed == expected.end()) continue;
+    EXPECT_EQ(times["/name"], renamed->second) << id;
+    ++compared;
+  }
+  EXPECT_GT(compared, 0);
+}
+
 TEST_P(FixtureTest, WithoutTransactionMetadataTheEndIsTheSame) {
   Rig gateway(fixture_, kv_.get(), &sink_, &clock_, cdc::TransactionMode::kIgnore);
   ASSERT_EQ(IngestAll(*gateway, Views(fixture_.records)), absl::OkStatus());

@@ -26,10 +26,6 @@ void Forget(IsGone is_gone, State& s) {
   changes.erase(std::remove_if(changes.begin(), changes.end(), is_gone), changes.end());
 }
 
-bool IsIn(std::string_view part, std::string_view field) {
-  return field.starts_with(part) && (field.size() == part.size() || field[part.size()] == '/');
-}
-
 void Note(const std::string& field, std::string_view before, const ChangedHere* here, State& s) {
   if (here == nullptr) return Forget([&](const ChangeHere& change) { return change.field() == field; }, s);
   auto& changes = *s.mutable_changes_here();
@@ -77,6 +73,10 @@ std::optional<const ChangeHere*> NextChange(const State& s, std::int64_t revisio
 }
 
 }  // namespace
+
+bool IsIn(std::string_view part, std::string_view field) {
+  return field.starts_with(part) && (field.size() == part.size() || field[part.size()] == '/');
+}
 
 std::string AccountPointer(std::string_view account_id, std::string_view name) {
   std::string out = "/bank_accounts/";

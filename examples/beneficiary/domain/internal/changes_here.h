@@ -11,6 +11,9 @@
 // folder's .cc files only.
 namespace beneficiary::internal {
 
+// Whether the JSON pointer `field` equals `part`, or points into it.
+bool IsIn(std::string_view part, std::string_view field);
+
 // "/bank_accounts/ID/NAME"; the name is as in fields.h.
 std::string AccountPointer(std::string_view account_id, std::string_view name);
 

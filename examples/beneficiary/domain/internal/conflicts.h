@@ -1,30 +1,31 @@
 #ifndef BENEFICIARY_DOMAIN_INTERNAL_CONFLICTS_H_
 #define BENEFICIARY_DOMAIN_INTERNAL_CONFLICTS_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "beneficiary/commands/v1/commands.pb.h"
 #include "beneficiary/events/v1/events.pb.h"
 #include "beneficiary/state/v1/state.pb.h"
-#include "daybook/v1/command_source.pb.h"
 
 namespace beneficiary::internal {
 
 // Says which side's value stays where both have changed the same since they last agreed, and keeps the other one.
 // Fields are JSON pointers into the beneficiary. Include from this folder's .cc files only.
 //
-//   Conflicts conflicts(command.source(), state);
+//   Conflicts conflicts(command, state);
 //   if (conflicts.TakesTheirs("/name", theirs.name(), ours.name())) ours.set_name(theirs.name());
 //   for (events::v1::ConflictResolved& e : conflicts.Take()) out.emplace_back(std::move(e));
 //
 // Thread safety: one thread.
 class Conflicts {
  public:
-  // `source`: of BOS's change. Both outlive it.
-  Conflicts(const daybook::v1::CommandSource& source, const state::v1::BeneficiaryState& ours)
-      : source_(source), ours_(ours) {}
+  // Both outlive it.
+  Conflicts(const commands::v1::SyncFromBos& sync, const state::v1::BeneficiaryState& ours)
+      : sync_(sync), ours_(ours) {}
 
   // The later commit stays. If the times are too close to tell, or one is unknown, the owner's does.
   bool TakesTheirs(std::string_view field, std::string theirs, std::string here);
@@ -48,10 +49,11 @@ class Conflicts {
   };
 
   types::v1::Side Owner() const;
-  Verdict ByTime(std::string_view field) const;
+  std::int64_t ChangedAtBos(std::string_view field) const;
+  static Verdict ByTime(std::int64_t at_bos, std::int64_t at_here, types::v1::Side owner);
   void Keep(std::string_view field, std::string theirs, std::string here, const Verdict& verdict);
 
-  const daybook::v1::CommandSource& source_;
+  const commands::v1::SyncFromBos& sync_;
   const state::v1::BeneficiaryState& ours_;
   std::vector<events::v1::ConflictResolved> resolved_;
 };

@@ -80,6 +80,24 @@ TEST(ConflictSpec, OfTheSameFieldTheLaterCommitStaysWhoeverOwnsIt) {
   }
 }
 
+TEST(ConflictSpec, ChangesThatArriveTogetherAreComparedByTheirOwnCommits) {
+  BeneficiarySpec spec =
+      AfterChangeHere(Make<AmendBeneficiary>("name: 'Here' purpose_code: 'HERE' address { city: 'Here' floor: 'H' }"));
+  auto sync =
+      CommittedAt(200'000, Image("details { name: 'Old' purpose_code: 'NEW' } address { city: 'Old' floor: '?' }"));
+  sync.MergeFrom(Make<commands::v1::SyncFromBos>(R"(
+      changes { field: "" time_us: 1 } changes { field: "/address" time_us: 50000000 }
+      changes { field: "/address/floor" }
+      changes { field: "/name" time_us: 50000000 } changes { field: "/purpose_code" time_us: 200000000 })"));
+  spec.When(sync);
+  EXPECT_EQ(spec.state().details().name(), "Here");
+  EXPECT_EQ(spec.state().details().purpose_code(), "NEW");
+  EXPECT_EQ(spec.state().address().city(), "Here");
+  ASSERT_EQ(ConflictsOf(spec).size(), 4u);
+  EXPECT_EQ(ConflictsOf(spec).front().changed_at_bos_us(), 50'000'000);
+  EXPECT_EQ(ConflictsOf(spec)[2].rule(), types::v1::CONFLICT_RULE_OWNER) << "the time of the floor is unknown";
+}
+
 TEST(ConflictSpec, WithinTheClocksUncertaintyTheOwnersValueStays) {
   const auto image = Image("details { name: 'There' }");
   for (const Side owner : kOwners) {

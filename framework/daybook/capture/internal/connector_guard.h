@@ -13,12 +13,13 @@
 
 namespace daybook::capture::internal {
 
-// Notices when a source's connector gains a setting that can change values. The settings of the first report are
-// adopted, because an existing installation may rely on them.
+// Pauses capture while a source's connector has a setting that can change values or lose changes, unless an operator
+// has accepted it. Capture also waits for the connector's first check.
 //
 // Thread safety: one thread at a time. The store outlives it.
 // Invariants:
-//   1. From a gained setting until its acceptance or EndSuspicion, unread records are suspect, also after a restart.
+//   1. From a setting that changes values until its acceptance or EndSuspicion, unread records are suspect, also after
+//      a restart.
 class ConnectorGuard {
  public:
   static absl::StatusOr<ConnectorGuard> Open(store::KeyValue& rows, store::TableId table);

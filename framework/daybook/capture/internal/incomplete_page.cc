@@ -10,7 +10,7 @@ namespace {
 
 constexpr char kIncompleteAdvice[] =
     "Check that the connector runs: the rest of a transaction may still arrive. Otherwise take a full snapshot, and "
-    "then run daybook prune-missing. Either takes the transaction off this list.";
+    "then run daybook prune-missing. Until then, the transaction's aggregates keep their earlier state.";
 
 boost::json::object IncompleteJson(const std::string& source, const cdc::IncompleteTransaction& transaction) {
   boost::json::array tables;

@@ -427,9 +427,11 @@ absl::Status LiveInputs::NoteConnectors(const std::vector<ConnectorReport>& repo
     }
     if (!reports.empty()) DAYBOOK_RETURN_IF_ERROR(lane.guard->Note(reports[i], options_.accept_connector_settings));
     DAYBOOK_RETURN_IF_ERROR(HoldBackSuspects(lane));
-    if (lane.guard->suspect().empty()) continue;
+    if (lane.guard->suspect().empty() && lane.guard->pause().empty()) continue;
     const std::string connector = "the connector of " + database().Called(lane.source.instance);
-    suspicion = absl::UnavailableError(connector + " was corrected, and its earlier records are being held back");
+    if (!lane.guard->suspect().empty()) {
+      suspicion = absl::UnavailableError(connector + " was corrected, and its earlier records are being held back");
+    }
     if (lane.guard->pause().empty()) continue;
     paused.Update(
         absl::UnavailableError(absl::StrCat("capture is paused, because ", connector, " ", lane.guard->pause())));
@@ -437,7 +439,7 @@ absl::Status LiveInputs::NoteConnectors(const std::vector<ConnectorReport>& repo
   const absl::MutexLock lock(&mu_);
   suspicion_ = suspicion;
   if (std::exchange(pause_, paused) != paused && !paused.ok()) {
-    Log(LogLevel::kWarning, "a connector can change values", {{"error", std::string(paused.message())}});
+    Log(LogLevel::kWarning, "a connector has not passed its check", {{"error", std::string(paused.message())}});
   }
   return absl::OkStatus();
 }

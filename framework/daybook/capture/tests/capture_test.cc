@@ -82,6 +82,18 @@ TEST_F(CaptureTest, RecordedRowsBecomeAggregatesOfTheApp) {
   EXPECT_EQ(recorded.until, runtime::LastRecordedAt(engine->store()).value());
 }
 
+TEST_F(CaptureTest, ARejectedCommandBecomesADeadLetter) {
+  const std::string file = directory_.path() + "/records.ndjson";
+  std::ofstream(file) << Inserted(0, "client", R"({"id":1,"code":"ACME"})")
+                      << Inserted(1, "address", R"({"id":5,"city":""})")
+                      << Inserted(2, "parcel", R"({"id":7,"client_id":1,"address_id":5})");
+  ASSERT_EQ(Parse({"--depot_records=" + file, "--instance=north"}), absl::OkStatus());
+  const auto running = app_.Start(settings_).value();
+  http::testing::Client admin(running->admin_port());
+  EXPECT_TRUE(Eventually(
+      [&] { return admin.Get("/dead-letters")->body.find("rejected it: NO_ADDRESS") != std::string::npos; }));
+}
+
 TEST_F(CaptureTest, ADryRunEscapesAStreamsKey) {
   const std::string file = directory_.path() + "/records.ndjson";
   std::ofstream(file) << Inserted(0, "client", R"({"id":1,"code":"ACME"})")
@@ -109,11 +121,13 @@ TEST_F(CaptureTest, BrokersAreAcceptedIfAnyRoleUsesThem) {
 TEST_F(CaptureTest, AGatewayRefusesWhatNeedsALogAndNamesWhatItLacks) {
   const auto error = [this](std::vector<std::string> arguments) {
     const absl::FlagSaver saved;
-    arguments.insert(arguments.begin(), {"--depot_records=", "--instance=", "--sources=", "--kafka_brokers="});
+    arguments.insert(arguments.begin(),
+                     {"--depot_records=", "--instance=", "--sources=", "--kafka_brokers=", "--kafka_connect=none"});
     return std::string(Parse(std::move(arguments)).message());
   };
   const std::string brokers = "--kafka_brokers=127.0.0.1:1";  // never contacted
   EXPECT_EQ(error({"--gateway_only", brokers, "--sources=north:depot"}), "");
+  EXPECT_THAT(error({brokers, "--sources=north:depot", "--kafka_connect="}), HasSubstr("needs --kafka_connect"));
   EXPECT_THAT(error({"--gateway_only", brokers}), HasSubstr("--gateway_only needs --sources"));
   EXPECT_THAT(error({"--gateway_only", "--sources=north:depot"}), HasSubstr("--gateway_only needs --kafka_brokers"));
   EXPECT_THAT(error({"--gateway_only", "--instance=north"}), HasSubstr("a gateway has no log"));
@@ -132,7 +146,7 @@ TEST_F(CaptureTest, AGatewayRefusesTheDirectoryOfAService) {
   const absl::FlagSaver saved;
   ASSERT_TRUE(app_.Open({.data_dir = settings_.data_dir}).ok());
   const auto gateway = Capture(Depot());
-  ASSERT_EQ(Parse({"--gateway_only", "--depot_records=", "--instance=", "--sources=north:depot",
+  ASSERT_EQ(Parse({"--gateway_only", "--depot_records=", "--instance=", "--sources=north:depot", "--kafka_connect=none",
                    "--kafka_brokers=127.0.0.1:1"}),  // never contacted
             absl::OkStatus());
   gateway->AdjustSettings(app_, settings_);
@@ -144,7 +158,8 @@ TEST_F(CaptureTest, AGatewayRefusesTheDirectoryOfAService) {
 TEST_F(CaptureTest, SettingsThatDoNotFitAreNamedAsTheProgramHasThem) {
   EXPECT_THAT(std::string(Parse({"--depot_records=x", "--instance="}).message()),
               HasSubstr("--depot_records needs --instance"));
-  EXPECT_THAT(std::string(Parse({"--depot_records=", "--sources=north"}).message()), HasSubstr("--kafka_brokers"));
+  EXPECT_THAT(std::string(Parse({"--depot_records=", "--sources=north", "--kafka_connect=none"}).message()),
+              HasSubstr("--kafka_brokers"));
   EXPECT_THAT(std::string(Parse({"--sources=North"}).message()), HasSubstr("--sources"));
 }
 

@@ -39,7 +39,7 @@ std::string Connector(const std::string& prefix, const std::string& task, const 
   std::string config = absl::StrCat("\"topic.prefix\":\"", prefix, "\"");
   for (const cdc::ConnectorSetting& setting : cdc::ConnectorSettings()) {
     const std::string needed(setting.needed.substr(0, setting.needed.find(',')));
-    if (needed.empty() || more.find(setting.name) != std::string::npos) continue;
+    if (needed.empty() || more.find(std::string(setting.name) + '"') != std::string::npos) continue;
     absl::StrAppend(&config, ",\"", std::string(setting.name), "\":\"", needed, "\"");
   }
   return absl::StrCat(R"({"info":{"config":{)", config, more, R"(}},"status":{"connector":)", kRunning, R"(,"tasks":[)",
@@ -163,7 +163,7 @@ TEST(ConnectorWatchTest, ItKeepsTheQueryOfItsUrlAndFollowsRetryAfter) {
   EXPECT_GT(times[1] - times[0], absl::Milliseconds(900));
 }
 
-// A live gateway with one parcel, and a mock of Kafka Connect. The connector has had a harmless setting all along.
+// A live gateway with one parcel, and a mock of Kafka Connect. The connector has a harmless setting from the start.
 class GainedSettingTest : public ::testing::Test, public cdc::CommandSink {
  protected:
   static constexpr char kMask[] = R"(,"column.mask.with.3.chars":"public.address.city")";
@@ -183,10 +183,23 @@ class GainedSettingTest : public ::testing::Test, public cdc::CommandSink {
     Send("client", R"("code":"ACME")");
     Send("address", R"("city":"Riga")");
     Send("parcel", R"("client_id":1,"address_id":1)");
+  }
+  void StartAndAccept() {
     Start();
+    ASSERT_TRUE(Await([&] { return Says("changes. converters: values arrive"); }));
+    EXPECT_FALSE(HasSent("Riga"));
+    Accept();
     ASSERT_TRUE(Await([&] { return HasSent("Riga") && Says("OK"); }));
+  }
+  void Accept() {
+    const std::string pause(live_->Readiness().message());
+    options_.accept_connector_settings = {pause.substr(pause.rfind('=') + 1)};
+    Start();
+  }
+  void GainMask() {
+    StartAndAccept();
     gained_ = kMask;
-    ASSERT_TRUE(Await([&] { return Says("values: column.mask.with.3.chars. Undo"); }));
+    ASSERT_TRUE(Await([&] { return Says("changes. column.mask.with.3.chars: columns arrive changed"); }));
     Send("address", R"("city":"***")");
   }
   absl::Status Publish(const cdc::Command& command, Done done) override {
@@ -237,15 +250,15 @@ class GainedSettingTest : public ::testing::Test, public cdc::CommandSink {
 };
 
 TEST_F(GainedSettingTest, AnAcceptanceLosesNothingAndCoversNoLaterChange) {
-  const std::string pause(live_->Readiness().message());
-  options_.accept_connector_settings = {pause.substr(pause.rfind('=') + 1)};
-  Start();
+  GainMask();
+  Accept();
   EXPECT_TRUE(Await([&] { return HasSent("***") && Says("OK"); }));
   gained_ = R"(,"column.mask.with.3.chars":"public.client.code")";
   EXPECT_TRUE(Await([&] { return Says("capture is paused"); }));
 }
 
 TEST_F(GainedSettingTest, TheRecordsOfAnUndoneSettingWaitForASnapshot) {
+  GainMask();
   options_.connect_address.clear();
   Start();
   EXPECT_TRUE(Await([&] { return Says("cannot be checked now"); }));
@@ -256,6 +269,25 @@ TEST_F(GainedSettingTest, TheRecordsOfAnUndoneSettingWaitForASnapshot) {
   Send("address", R"("city":"Oslo")");
   EXPECT_TRUE(Await([&] { return HasSent("Oslo"); }));
   EXPECT_FALSE(HasSent("***"));
+}
+
+TEST_F(GainedSettingTest, ALossySettingPausesCaptureUntilItIsUndone) {
+  StartAndAccept();
+  for (const char* lossy : {R"(,"errors.tolerance":"all")", R"(,"transforms":"")", R"(,"skipped.operations":"d")"}) {
+    gained_ = lossy;
+    EXPECT_TRUE(Await([&] { return Says("capture is paused"); })) << lossy;
+    gained_ = "";
+    EXPECT_TRUE(Await([&] { return Says("OK"); })) << lossy;
+  }
+  Send("address", R"("city":"Oslo")");
+  EXPECT_TRUE(Await([&] { return HasSent("Oslo"); }));
+}
+
+TEST_F(GainedSettingTest, NothingIsReadBeforeTheFirstCheck) {
+  options_.connect_address += "/mistyped";
+  Start();
+  EXPECT_TRUE(Await([&] { return Says("has not passed a check yet. Kafka Connect does not answer"); }));
+  EXPECT_FALSE(HasSent("Riga"));
 }
 
 TEST(ConnectorWatchTest, AnAddressThatIsNoneIsRefused) {

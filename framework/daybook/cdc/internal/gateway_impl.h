@@ -182,6 +182,7 @@ struct Gateway::Impl {
   absl::Status ReleaseHeld(int table, std::string_view key, const Cause& cause);
   static void ResolvePlaceholders(Change& change, const internal::StoredRow* base, std::vector<int>& unknown);
   static void NoteVersion(const Change& change, internal::StoredRow& row);
+  static void NoteChangeTimes(const Change& change, internal::StoredRow& row);
   void NoteMessage(const Change& change);
   void NoteEnd(const Change& change);
   void NoteMismatch(const Change& c, internal::StoredRow& row);
@@ -234,7 +235,11 @@ struct Gateway::Impl {
   bool IsDue(const Dirty& dirty, absl::Duration now) const;
 
   // gateway_incomplete.cc
-  internal::Transactions::Closed AbandonTransaction(std::uint64_t id);
+  absl::Status LoadGap();
+  void AppendGap(store::WriteBatch& batch);
+  std::vector<std::uint64_t> TakeOverdue(absl::Duration at);
+  void HandleOverdue(absl::Duration at);
+  void ListIncomplete(std::uint64_t id);
   void ResolveIncomplete(std::uint64_t id, std::string_view how);
   void ResolveIncompleteBySnapshot();
   void ShowIncomplete();
@@ -332,6 +337,12 @@ struct Gateway::Impl {
   absl::flat_hash_map<std::uint64_t, std::vector<std::string>> fan_outs_waiting;  // by transaction
   StringSet fan_outs_changed;                                                     // to be written with the batch
   StringSet fan_outs_done;                                                        // stored ones to be removed
+
+  // Incomplete transactions.
+  std::optional<absl::Duration> gap_at;  // when a backlog last skipped offsets, as a compacted topic does
+  bool is_gap_stored = false;
+  bool may_resolve_incomplete = true;  // the list or the snapshot has changed
+  absl::Duration incomplete_shown_at = -absl::InfiniteDuration();
 
   // Sending again.
   std::optional<std::string> resend_from;  // id of the next aggregate to be marked; nullopt = no resend is under way

@@ -115,6 +115,12 @@ void EncodeRow(const StoredRow& row, std::string& out) {
   AppendVarint(out, row.committed_before);
   AppendVarint(out, static_cast<std::uint64_t>(row.time_us));
   AppendVarint(out, row.lsn_before_delete);
+  if (row.values.empty() || (row.times.inserted_us == 0 && row.times.updated_us.empty())) return;
+  AppendVarint(out, static_cast<std::uint64_t>(row.times.inserted_us));
+  for (const auto& [column, time_us] : row.times.updated_us) {
+    AppendVarint(out, column);
+    AppendVarint(out, static_cast<std::uint64_t>(time_us));
+  }
 }
 
 namespace {
@@ -126,6 +132,17 @@ bool DecodeVersion(std::string_view& in, StoredRow& row) {
     return false;
   }
   row.time_us = static_cast<std::int64_t>(time);
+  return true;
+}
+
+bool DecodeTimes(std::string_view in, StoredRow& row) {
+  std::uint64_t time = 0;
+  if (!in.empty() && !ConsumeVarint(in, time)) return false;
+  row.times = {.inserted_us = static_cast<std::int64_t>(time)};
+  for (std::uint64_t column = 0; !in.empty();) {
+    if (!ConsumeVarint(in, column) || column >= row.values.size() || !ConsumeVarint(in, time)) return false;
+    row.times.updated_us[column] = static_cast<std::int64_t>(time);
+  }
   return true;
 }
 
@@ -162,7 +179,7 @@ bool DecodeRow(std::string_view in, StoredRow& row) {
   }
   row.count = row.committed_before = row.lsn_before_delete = 0;
   row.time_us = 0;
-  return (!has_version || DecodeVersion(in, row)) && in.empty();
+  return (!has_version || DecodeVersion(in, row)) && DecodeTimes(in, row);
 }
 
 namespace {

@@ -11,6 +11,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/status/statusor.h"
 #include "daybook/base/strings.h"
+#include "daybook/cdc/aggregate_mapping.h"
 #include "daybook/cdc/internal/frontier.h"
 #include "daybook/cdc/table_schema.h"
 #include "daybook/cdc/value.h"
@@ -42,6 +43,7 @@ struct StoredRow {
   std::string coming_from;              // key of a held row that waits for this one
   std::vector<int> unknown;             // columns whose value was left out and is not known (rule R9)
   std::vector<Value> values;            // empty unless it exists or is held
+  RowTimes times;
 
   // Whether the row takes part in aggregates.
   bool Visible() const { return (held || exists) && moved_lsn <= lsn; }

@@ -14,7 +14,7 @@ constexpr char kHeaderEntry = 't';
 constexpr char kEventEntry = 'x';
 constexpr char kRowEntry = 'y';
 constexpr char kSaidEntry = 'c';
-constexpr char kAbandonedEntry = 'i';
+constexpr char kListedEntry = 'i';
 // First byte of a header entry.
 enum EndState : char { kNoEnd = 0, kFirstEnd = 1, kRepeatedEnd = 2 };
 // What END calls the logical messages of a transaction.
@@ -40,16 +40,11 @@ Transactions::OpenOne& Transactions::Get(std::uint64_t id, absl::Duration now) {
     one.arrived.resize(messages_place() + 1);
   }
   changed_.insert(id);
-  if (IsAbandoned(id)) abandoned_changed_ = true;
+  if (IsListed(id)) listed_changed_ = true;
   return one;
 }
 
 void Transactions::NoteRow(std::uint64_t id, OpenOne& one, std::string_view row) {
-  if (IsAbandoned(id)) {  // nothing waits for its rows
-    const bool is_full = one.rows.size() >= IncompleteTransaction::kNamedMax;
-    if (!is_full && std::find(one.rows.begin(), one.rows.end(), row) == one.rows.end()) one.rows.emplace_back(row);
-    return;
-  }
   std::vector<std::uint64_t>& ids = rows_[std::string(row)];
   if (std::find(ids.begin(), ids.end(), id) != ids.end()) return;
   ids.push_back(id);
@@ -128,7 +123,7 @@ void Transactions::CheckComplete(std::uint64_t id, const OpenOne& one) {
 
 void Transactions::AddWaiter(std::uint64_t id, std::string_view aggregate) {
   const auto found = open_.find(id);
-  if (found != open_.end()) found->second.waiters.emplace(aggregate);
+  if (found != open_.end() && found->second.waiters.emplace(aggregate).second && IsListed(id)) listed_changed_ = true;
 }
 
 const std::vector<std::uint64_t>* Transactions::OfRow(std::string_view row) const {
@@ -137,10 +132,10 @@ const std::vector<std::uint64_t>* Transactions::OfRow(std::string_view row) cons
   return found == rows_.end() ? nullptr : &found->second;
 }
 
-std::vector<std::uint64_t> Transactions::Open() const {
+std::vector<std::uint64_t> Transactions::Unlisted() const {
   std::vector<std::uint64_t> ids;
   for (const auto& [id, one] : open_) {
-    if (!IsAbandoned(id)) ids.push_back(id);
+    if (!IsListed(id)) ids.push_back(id);
   }
   std::sort(ids.begin(), ids.end());
   return ids;
@@ -151,7 +146,7 @@ std::vector<std::uint64_t> Transactions::Overdue(absl::Duration now, absl::Durat
   for (; !opened_.empty(); opened_.pop_front()) {
     const auto [seen, id] = opened_.front();
     const auto found = open_.find(id);
-    if (found == open_.end() || found->second.first_seen != seen || IsAbandoned(id)) continue;  // closed since
+    if (found == open_.end() || found->second.first_seen != seen || IsListed(id)) continue;  // closed since
     if (now - seen < timeout) break;
     ids.push_back(id);
   }
@@ -160,7 +155,10 @@ std::vector<std::uint64_t> Transactions::Overdue(absl::Duration now, absl::Durat
 
 std::vector<std::uint64_t> Transactions::TakeComplete() { return std::exchange(complete_, {}); }
 
-Transactions::Closed Transactions::Release(std::uint64_t id, OpenOne& one) {
+Transactions::Closed Transactions::Close(std::uint64_t id) {
+  const auto found = open_.find(id);
+  if (found == open_.end()) return {};
+  OpenOne& one = found->second;
   Closed closed;
   closed.waiters.assign(one.waiters.begin(), one.waiters.end());
   std::sort(closed.waiters.begin(), closed.waiters.end());
@@ -172,18 +170,9 @@ Transactions::Closed Transactions::Release(std::uint64_t id, OpenOne& one) {
   }
   closed.rows = std::move(one.rows);
   closed.said = std::move(one.said);
-  one.waiters.clear();
-  return closed;
-}
-
-Transactions::Closed Transactions::Close(std::uint64_t id) {
-  const auto found = open_.find(id);
-  if (found == open_.end()) return {};
-  OpenOne& one = found->second;
-  Closed closed = Release(id, one);
-  if (abandoned_.erase(id) > 0) {
-    abandoned_changed_ = true;
-    closed_keys_.push_back(EntryKey(kAbandonedEntry, id));
+  if (listed_.erase(id) > 0) {
+    listed_changed_ = true;
+    closed_keys_.push_back(EntryKey(kListedEntry, id));
   }
   if (one.stored) closed_keys_.push_back(EntryKey(kHeaderEntry, id));
   std::move(one.stored_keys.begin(), one.stored_keys.end(), std::back_inserter(closed_keys_));
@@ -202,50 +191,41 @@ bool Transactions::IsNew(std::uint64_t id) const {
   return !one.rows.empty() || (one.ended ? !one.repeated : one.begun);
 }
 
-Transactions::Closed Transactions::Abandon(std::uint64_t id, Abandoned note) {
-  const bool is_listed = abandoned_.size() < IncompleteTransaction::kListedMax;
-  Closed closed = is_listed ? Release(id, open_.at(id)) : Close(id);
-  const auto first = [](const std::vector<std::string>& all) {
-    const auto count = static_cast<std::ptrdiff_t>(std::min(all.size(), IncompleteTransaction::kNamedMax));
-    return std::vector<std::string>(all.begin(), all.begin() + count);
-  };
-  const std::uint64_t entry = is_listed ? id : kUnlisted;
-  OpenOne& one = Get(entry, absl::ZeroDuration());
-  if (is_listed) {
-    one.rows = first(closed.rows);
-    note.aggregates = first(closed.waiters);
-  } else if (const auto found = abandoned_.find(kUnlisted); found != abandoned_.end() && note.older_snapshot == 0) {
-    note.older_snapshot = found->second.older_snapshot;
-  }
+void Transactions::List(std::uint64_t id, Listed note) {
+  listed_.emplace(id, note);
   std::string value;
   AppendVarint(value, static_cast<std::uint64_t>(note.since.micros()));
   AppendVarint(value, note.older_snapshot);
-  for (const std::string& aggregate : note.aggregates) AppendLengthPrefixed(value, aggregate);
-  one.unstored.emplace_back(EntryKey(kAbandonedEntry, entry), std::move(value));
-  abandoned_.insert_or_assign(entry, std::move(note));
-  abandoned_changed_ = true;
-  return closed;
+  Get(id, absl::ZeroDuration()).unstored.emplace_back(EntryKey(kListedEntry, id), std::move(value));
 }
 
-IncompleteTransaction Transactions::Describe(std::uint64_t abandoned_id) const {
-  const OpenOne& one = open_.at(abandoned_id);
-  const Abandoned& note = abandoned_.at(abandoned_id);
+std::size_t Transactions::CountWaitersOfListed() const {
+  StringSet waiters;
+  for (const auto& [id, note] : listed_) waiters.insert(open_.at(id).waiters.begin(), open_.at(id).waiters.end());
+  return waiters.size();
+}
+
+IncompleteTransaction Transactions::Describe(std::uint64_t listed_id) const {
+  const OpenOne& one = open_.at(listed_id);
   IncompleteTransaction shown;
-  if (abandoned_id != kUnlisted) shown.id = abandoned_id;
-  shown.since = note.since;
+  shown.id = listed_id;
+  shown.since = listed_.at(listed_id).since;
   for (std::size_t t = 0; t <= messages_place(); ++t) {
     const std::optional<std::int64_t> expected = one.ended ? std::optional(one.expected[t]) : std::nullopt;
     if (one.arrived[t] == 0 && expected.value_or(0) == 0) continue;
     shown.tables.push_back(
         {t < messages_place() ? catalog_->tables()[t].name : "logical messages", one.arrived[t], expected});
   }
-  const auto name = [](const auto& kinds, const std::string& id) {
-    return absl::StrCat(kinds[static_cast<std::size_t>(TableOfRowId(id))].name, " ", KeyText(KeyOfRowId(id)));
+  const auto first_names = [](const auto& kinds, const auto& ids) {
+    std::vector<std::string> names(std::min(ids.size(), IncompleteTransaction::kNamedMax));
+    std::partial_sort_copy(ids.begin(), ids.end(), names.begin(), names.end());
+    for (std::string& id : names) {
+      id = absl::StrCat(kinds[static_cast<std::size_t>(TableOfRowId(id))].name, " ", KeyText(KeyOfRowId(id)));
+    }
+    return names;
   };
-  std::vector<std::string> rows = one.rows;
-  std::sort(rows.begin(), rows.end());  // as they are loaded after a restart
-  for (const std::string& row : rows) shown.rows.push_back(name(catalog_->tables(), row));
-  for (const std::string& id : note.aggregates) shown.aggregates.push_back(name(catalog_->aggregates(), id));
+  shown.rows = first_names(catalog_->tables(), one.rows);
+  shown.aggregates = first_names(catalog_->aggregates(), one.waiters);
   return shown;
 }
 
@@ -264,7 +244,7 @@ void Transactions::AppendTo(store::WriteBatch& batch) {
       one.header_changed = false;
     }
     for (auto& entry : one.unstored) {
-      if (entry.first.front() != kAbandonedEntry) one.stored_keys.push_back(entry.first);
+      if (entry.first.front() != kListedEntry) one.stored_keys.push_back(entry.first);
       entries.push_back(std::move(entry));
     }
     one.unstored.clear();
@@ -276,34 +256,28 @@ void Transactions::AppendTo(store::WriteBatch& batch) {
   for (auto& [key, value] : entries) batch.PutMoved(state_, std::move(key), std::move(value));
 }
 
-absl::Status Transactions::LoadAbandoned(const store::KeyValueReader& reader) {
+absl::Status Transactions::LoadListed(const store::KeyValueReader& reader) {
   const absl::Status damaged = absl::DataLossError("a stored incomplete transaction of the gateway cannot be read");
-  const std::string prefix(1, kAbandonedEntry);
+  const std::string prefix(1, kListedEntry);
   const auto cursor = reader.Scan(state_, prefix, store::PrefixEnd(prefix));
   while (true) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, cursor->Next());
     if (!more) return absl::OkStatus();
     std::string_view value = cursor->value();
     std::uint64_t since = 0;
-    Abandoned note;
+    Listed note;
     if (cursor->key().size() != 9 || !ConsumeVarint(value, since) || !ConsumeVarint(value, note.older_snapshot)) {
       return damaged;
     }
     note.since = Timestamp::FromMicros(static_cast<std::int64_t>(since));
-    for (std::string_view id; !value.empty(); note.aggregates.emplace_back(id)) {
-      if (!ConsumeLengthPrefixed(value, id) || id.size() < 2 ||
-          TableOfRowId(id) >= static_cast<int>(catalog_->aggregates().size())) {
-        return damaged;
-      }
-    }
     const std::uint64_t id = ReadBigEndian64(cursor->key().data() + 1);
     Get(id, absl::ZeroDuration()).stored = true;
-    abandoned_.emplace(id, std::move(note));
+    listed_.emplace(id, note);
   }
 }
 
 absl::Status Transactions::Load(const store::KeyValueReader& reader, absl::Duration now) {
-  DAYBOOK_RETURN_IF_ERROR(LoadAbandoned(reader));
+  DAYBOOK_RETURN_IF_ERROR(LoadListed(reader));
   const absl::Status damaged = absl::DataLossError("a stored transaction of the gateway cannot be read");
   for (const char kind : {kHeaderEntry, kEventEntry, kRowEntry, kSaidEntry}) {
     const std::string prefix(1, kind);

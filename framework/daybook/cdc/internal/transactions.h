@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <limits>
 #include <map>
 #include <optional>
 #include <string>
@@ -38,8 +37,7 @@ struct SaidChange {
 //
 // A transaction is complete when its END was seen and as many events of every captured table as END counts, and as many
 // logical messages if these are counted. Events are told apart by their place in the transaction, so that a second
-// delivery does not count. An abandoned transaction is no longer open: nothing waits for it, but its events are still
-// counted, so it can still become complete.
+// delivery does not count. A transaction that stays open for too long is listed as incomplete.
 // Thread safety: one thread.
 class Transactions {
  public:
@@ -52,27 +50,22 @@ class Transactions {
     SaidChange said;
   };
 
-  // What is kept of a transaction when it is abandoned.
-  struct Abandoned {
+  struct Listed {
     Timestamp since;
-    std::uint64_t older_snapshot = 0;     // lsn of a full snapshot that may lack its changes
-    std::vector<std::string> aggregates;  // the first of its waiters
+    std::uint64_t older_snapshot = 0;  // lsn of a full snapshot that may lack its changes
   };
-  // The id of an entry that stands for those beyond IncompleteTransaction::kListedMax. It never becomes complete.
-  static constexpr std::uint64_t kUnlisted = std::numeric_limits<std::uint64_t>::max();
 
   Transactions(const Catalog* catalog, store::TableId state, Messages messages)
       : catalog_(catalog), state_(state), messages_(messages) {}
 
   absl::Status Load(const store::KeyValueReader& reader, absl::Duration now);
 
-  bool IsOpen(std::uint64_t id) const { return open_.contains(id) && !IsAbandoned(id); }
-  bool IsAbandoned(std::uint64_t id) const { return abandoned_.contains(id); }
+  bool IsOpen(std::uint64_t id) const { return open_.contains(id); }
+  bool IsListed(std::uint64_t id) const { return listed_.contains(id); }
   bool WasCompleted(std::uint64_t id) const { return completed_set_.contains(id); }
-  std::size_t size() const { return open_.size() - abandoned_.size(); }
-  // Ids of all open ones.
-  std::vector<std::uint64_t> Open() const;
-  // Those open for longer than `timeout`, each told of once. Looks at these only, however many are open.
+  std::size_t unlisted_count() const { return open_.size() - listed_.size(); }
+  std::vector<std::uint64_t> Unlisted() const;
+  // Unlisted ones older than `timeout`, each returned once. Looks at these only, however many are open.
   std::vector<std::uint64_t> Overdue(absl::Duration now, absl::Duration timeout);
 
   // An event of the transaction arrived. `row`: the changed row's id, "" = none was changed.
@@ -101,12 +94,16 @@ class Transactions {
   bool IsNew(std::uint64_t id) const;
   // Of an open one: the highest position that is known of it; 0 = none.
   std::uint64_t LsnOf(std::uint64_t id) const { return open_.at(id).lsn; }
-  // Stops waiting for an open one. Fills in the aggregates of `note`.
-  Closed Abandon(std::uint64_t id, Abandoned note);
-  const std::map<std::uint64_t, Abandoned>& abandoned() const { return abandoned_; }
-  IncompleteTransaction Describe(std::uint64_t abandoned_id) const;
-  // Whether an abandoned one has changed since the last call.
-  bool TakeAbandonedChanged() { return std::exchange(abandoned_changed_, false); }
+  // Of an open one: whether its BEGIN has arrived, and its END has not.
+  bool IsUnfinished(std::uint64_t id) const { return open_.at(id).begun && !open_.at(id).ended; }
+  // Lists an open one as incomplete. It stays open.
+  void List(std::uint64_t id, Listed note);
+  const std::map<std::uint64_t, Listed>& listed() const { return listed_; }
+  IncompleteTransaction Describe(std::uint64_t listed_id) const;
+  // Returns the number of aggregates that wait for listed transactions.
+  std::size_t CountWaitersOfListed() const;
+  // Whether a listed one has changed since the last call.
+  bool TakeListedChanged() { return std::exchange(listed_changed_, false); }
 
   void AppendTo(store::WriteBatch& batch);
 
@@ -135,15 +132,14 @@ class Transactions {
   OpenOne& Get(std::uint64_t id, absl::Duration now);
   void CheckComplete(std::uint64_t id, const OpenOne& one);
   void NoteRow(std::uint64_t id, OpenOne& one, std::string_view row);
-  Closed Release(std::uint64_t id, OpenOne& one);
-  absl::Status LoadAbandoned(const store::KeyValueReader& reader);
+  absl::Status LoadListed(const store::KeyValueReader& reader);
 
   const Catalog* catalog_;
   store::TableId state_;
   const Messages messages_;
-  absl::flat_hash_map<std::uint64_t, OpenOne> open_;  // and the abandoned ones
-  std::map<std::uint64_t, Abandoned> abandoned_;
-  bool abandoned_changed_ = true;
+  absl::flat_hash_map<std::uint64_t, OpenOne> open_;
+  std::map<std::uint64_t, Listed> listed_;  // some of the open ones
+  bool listed_changed_ = true;
   std::deque<std::pair<absl::Duration, std::uint64_t>> opened_;  // by first_seen; some are closed by now
   StringMap<std::vector<std::uint64_t>> rows_;
   std::vector<std::uint64_t> complete_;

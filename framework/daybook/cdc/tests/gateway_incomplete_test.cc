@@ -1,7 +1,8 @@
-// Rule R4: transactions that the gateway stops waiting for.
+// Rule R4: transactions whose remaining records are overdue.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -24,7 +25,7 @@ class GatewayIncompleteTest : public test::GatewayFixture {
   std::string TimeOut() {
     ::testing::internal::CaptureStderr();
     clock_.Advance(options_.transaction_timeout);
-    Quiet();
+    sent_at_timeout_ = Quiet();
     return ::testing::internal::GetCapturedStderr();
   }
 
@@ -40,7 +41,7 @@ class GatewayIncompleteTest : public test::GatewayFixture {
       }
       lines.push_back(absl::StrCat(line, "; ", absl::StrJoin(one.rows, ","), "; ", absl::StrJoin(one.aggregates, ",")));
     }
-    EXPECT_EQ(counters().incomplete_transactions, lines.size());
+    EXPECT_EQ(std::min(counters().incomplete_transactions, IncompleteTransaction::kListedMax + 1), lines.size());
     return lines;
   }
 
@@ -64,23 +65,29 @@ class GatewayIncompleteTest : public test::GatewayFixture {
     Sent({read("owner", R"({"id":1,"name":"Ann"})", "last")});
     EXPECT_TRUE(gateway_->CheckSnapshot(100).value_or(false));
   }
+
+  std::vector<std::string> sent_at_timeout_;
 };
 
-TEST_F(GatewayIncompleteTest, ItIsReportedAcrossRestartsUntilItsRestArrives) {
+TEST_F(GatewayIncompleteTest, ItsAggregatesWaitAcrossRestartsUntilItsRestArrives) {
   Sent({make_.Owner(1, "Ann", 1, "70"), make_.End("70", {{"owner", 1}, {"note", 2}})});
   EXPECT_THAT(Listed(), IsEmpty());
   EXPECT_THAT(TimeOut(), HasSubstr(R"("70","lacks":"changes","arrived":"public.owner 1 of 1, public.note 0 of 2")"));
+  EXPECT_THAT(sent_at_timeout_, IsEmpty());
   Open();
   EXPECT_EQ(counters().open_transactions, 0U);
+  EXPECT_EQ(counters().blocked, 1U);
+  EXPECT_EQ(counters().dirty, 0U);
   EXPECT_THAT(Listed(), ElementsAre("70: public.owner 1/1 public.note 0/2; public.owner 1; owner 1"));
-  EXPECT_THAT(Sent({make_.Owner(1, "Eve", 9, "71", 'u'), make_.End("71", {{"owner", 1}})}),
-              ElementsAre("owner/1 Eve [] {}"));
-  EXPECT_THAT(Sent({make_.Note(7, 1, "a", 2, "70"), make_.Note(7, 1, "a", 2, "70")}),
-              ElementsAre("owner/1 Eve [a,] {}"));
+  EXPECT_THAT(Sent({make_.Owner(1, "Eve", 9, "71", 'u'), make_.End("71", {{"owner", 1}})}), IsEmpty());
+  EXPECT_THAT(Sent({make_.Owner(2, "Bob", 10, "72"), make_.End("72", {{"owner", 1}})}),
+              ElementsAre("owner/2 Bob [] {}"));
+  EXPECT_THAT(Sent({make_.Note(7, 1, "a", 2, "70"), make_.Note(7, 1, "a", 2, "70")}), IsEmpty());
   EXPECT_EQ(TimeOut(), "");
   Open();
   EXPECT_THAT(Listed(), ElementsAre("70: public.owner 1/1 public.note 1/2; public.owner 1,public.note 7; owner 1"));
-  Sent({make_.Note(8, 1, "b", 3, "70", 'c', 2)});
+  EXPECT_THAT(Sent({make_.Note(8, 1, "b", 3, "70", 'c', 2)}), ElementsAre("owner/1 Eve [a,b,] {}"));
+  EXPECT_EQ(counters().blocked, 0U);
   EXPECT_THAT(Listed(), IsEmpty());
   Open();
   EXPECT_THAT(Listed(), IsEmpty());
@@ -133,13 +140,38 @@ TEST_F(GatewayIncompleteTest, ASnapshotThatWasReadFirstResolvesOlderTransactions
   EXPECT_THAT(Listed(), ElementsAre("71: public.note 0/1; ; "));
 }
 
+TEST_F(GatewayIncompleteTest, ALostDeleteHoldsItUntilTheRowIsGone) {
+  Sent({make_.Owner(1, "Old", 1), make_.Note(9, 1, "deleted", 2)});
+  Sent({make_.Owner(1, "Ann", 3, "70", 'u'), make_.End("70", {{"owner", 1}, {"note", 1}})});
+  TimeOut();
+  TakeSnapshot(200, "new");
+  EXPECT_THAT(Quiet(), IsEmpty());
+  EXPECT_THAT(Sent({make_.Delete("note", 9, 201)}), ElementsAre("owner/1 Ann [new,] {}"));
+  EXPECT_THAT(Listed(), IsEmpty());
+}
+
+TEST_F(GatewayIncompleteTest, TheBacklogOfACompactedTopicWaitsForNoReplacedChange) {
+  Record replacement = make_.Note(7, 1, "b", 9, "71", 'u');
+  replacement.offset = 1;
+  replacement.timestamp_ms = clock_.Now().millis() - 3'600'000;
+  Sent({make_.Owner(1, "Ann", 1, "70"), make_.End("70", {{"owner", 1}, {"note", 1}}), replacement,
+        make_.End("71", {{"note", 1}})});
+  Open();
+  TimeOut();
+  EXPECT_THAT(sent_at_timeout_, ElementsAre("owner/1 Ann [b,] {}"));
+  TimeOut();
+  Sent({make_.Owner(1, "Eve", 20, "72", 'u'), make_.End("72", {{"owner", 1}, {"note", 1}})});
+  TimeOut();
+  EXPECT_THAT(Listed(), ElementsAre("72: public.owner 1/1 public.note 0/1; public.owner 1; owner 1"));
+}
+
 TEST_F(GatewayIncompleteTest, TheListIsBoundedAndSaysThatThereAreMore) {
   std::vector<Record> ends;
   for (int id = 1; id <= static_cast<int>(IncompleteTransaction::kListedMax) + 5; ++id) {
     ends.push_back(EndOfOneNote(id, id));
   }
   Sent(ends);
-  EXPECT_THAT(TimeOut(), HasSubstr("more source transactions are incomplete"));
+  TimeOut();
   Open();
   ASSERT_EQ(Listed().size(), IncompleteTransaction::kListedMax + 1);
   EXPECT_EQ(Listed().back(), "more:; ; ");

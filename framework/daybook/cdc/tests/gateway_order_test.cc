@@ -98,8 +98,8 @@ TEST_F(GatewayOrderTest, ARestartIsNoticedOnDataOfAnEarlierVersion) {
     internal::StoredRow row;
     ASSERT_TRUE(internal::DecodeRow(cursor->value(), row));
     std::string added;
-    for (const std::uint64_t number :
-         {row.count, row.committed_before, static_cast<std::uint64_t>(row.time_us), row.lsn_before_delete}) {
+    for (const std::uint64_t number : {row.count, row.committed_before, static_cast<std::uint64_t>(row.time_us),
+                                       row.lsn_before_delete, static_cast<std::uint64_t>(row.times.inserted_us)}) {
       AppendVarint(added, number);
     }
     ASSERT_TRUE(cursor->value().ends_with(added));

@@ -173,12 +173,11 @@ TEST_F(GatewayRulesTest, BeginAndEndAgainOpenNothing) {
   EXPECT_EQ(counters().open_transactions, 0u);
 }
 
-TEST_F(GatewayRulesTest, AnIncompleteTransactionIsGivenUpAfterTheTimeoutAndCounted) {
+TEST_F(GatewayRulesTest, AnIncompleteTransactionIsCountedAtTheTimeoutAndNotSent) {
   EXPECT_THAT(Sent({make_.Owner(1, "Ann", 1, "70"), make_.End("70", {{"owner", 2}})}), IsEmpty());
   clock_.Advance(options_.transaction_timeout);
-  EXPECT_THAT(Quiet(), ElementsAre("owner/1 Ann [] {}"));
+  EXPECT_THAT(Quiet(), IsEmpty());
   EXPECT_EQ(counters().transactions_timed_out, 1u);
-  // The rest of it, late, is as any change without a transaction.
   EXPECT_THAT(Sent({make_.Owner(1, "Eve", 2, "70", 'u', 2)}), ElementsAre("owner/1 Eve [] {}"));
 }
 
@@ -227,11 +226,11 @@ TEST_F(GatewayRulesTest, WithoutMetadataNothingWaitsLongerThanTheMaximum) {
   EXPECT_LE(changes, 37);
 }
 
-TEST_F(GatewayRulesTest, AFilesEndFlushesWhatIsOpen) {
+TEST_F(GatewayRulesTest, AFilesEndFlushesAllButIncompleteTransactions) {
   EXPECT_EQ(Ingest({make_.Owner(1, "Ann", 1, "70"), make_.Owner(2, "Bob", 2)}), absl::OkStatus());
   EXPECT_THAT(sink_.Take(), IsEmpty());
   EXPECT_EQ(gateway_->Flush(), absl::OkStatus());
-  EXPECT_THAT(sink_.Take(), UnorderedElementsAre("owner/1 Ann [] {}", "owner/2 Bob [] {}"));
+  EXPECT_THAT(sink_.Take(), ElementsAre("owner/2 Bob [] {}"));
 }
 
 TEST_F(GatewayRulesTest, AnEqualStateIsNotSentAgain) {

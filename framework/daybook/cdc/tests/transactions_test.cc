@@ -42,7 +42,7 @@ TEST(TransactionsTest, AClosedOneLeavesNothingStored) {
     before.Arrived({id, 1}, kOwner, "row", now);
     before.Said({id, 1}, {"said", 1}, now);
     commit(before);
-    if (id % 2 == 0) before.Abandon(id, {});
+    if (id % 2 == 0) before.List(id, {});
     before.Arrived({id, 2}, kOwner, "other row", now);
     commit(before);
   }
@@ -51,7 +51,7 @@ TEST(TransactionsTest, AClosedOneLeavesNothingStored) {
   commit(before);
   Transactions restarted(&catalog, state, Transactions::Messages::kCounted);
   ASSERT_EQ(restarted.Load(*kv, now), absl::OkStatus());
-  EXPECT_THAT(restarted.Open(), ElementsAre(3U));
+  EXPECT_THAT(restarted.Unlisted(), ElementsAre(3U));
   restarted.Arrived({3, 3}, kOwner, "not stored", now);
   restarted.Close(3);
   restarted.Close(4);

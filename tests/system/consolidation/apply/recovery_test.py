@@ -48,7 +48,7 @@ class RecoveryTest(ApplyCase):
         self.service.settings |= {"instance": "", "kafka_brokers": f"127.0.0.1:{broker.getsockname()[1]}"}
         for directory in (self.service.data, self.folder / "new"):
             for sources in ("gb:tables-eu", "eu:tables-uk,uk:tables-eu"):
-                self.service.settings |= {"data_dir": directory, "sources": sources}
+                self.service.settings |= {"data_dir": directory, "sources": sources, "kafka_connect": "none"}
                 self.assertIn("has rows from eu:tables-eu", self.refused_start())
             self.assertFalse((directory / "gateway-gb").exists())
 

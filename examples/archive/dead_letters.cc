@@ -20,14 +20,19 @@ class ResendingBox final : public bus::DeadLetterBox {
   std::map<std::string, std::uint64_t> Counts() const override { return letters_->Counts(); }
   bool HasMore() const override { return letters_->HasMore(); }
   absl::StatusOr<bus::DeadLetterContent> Read(std::string_view id) override { return letters_->Read(id); }
-  absl::Status Discard(std::string_view id) override { return letters_->Discard(id); }
-  std::vector<absl::Status> DiscardAll(const std::vector<std::string>& ids) override {
-    return letters_->DiscardAll(ids);
+  std::vector<absl::Status> Discard(const std::vector<std::string>& ids) override { return letters_->Discard(ids); }
+  std::vector<absl::Status> Resend(const std::vector<std::string>& ids, bus::IfOvertaken /*if_overtaken*/) override {
+    std::vector<absl::Status> results;
+    results.reserve(ids.size());
+    for (const std::string& id : ids) results.push_back(Store(id));
+    return results;
   }
 
+ private:
   // After a crash between the two writes, the next attempt is a duplicate.
-  absl::Status SendBack(std::string_view id, bus::IfOvertaken /*if_overtaken*/) override {
+  absl::Status Store(const std::string& id) {
     DAYBOOK_ASSIGN_OR_RETURN(bus::DeadLetterContent letter, Read(id));
+    DAYBOOK_RETURN_IF_ERROR(bus::CheckHasContent({.value = letter.value, .headers = letter.headers.view()}));
     DAYBOOK_ASSIGN_OR_RETURN(const auto entries, List());
     const auto entry = std::ranges::find(entries, id, &bus::DeadLetterEntry::id);
     const std::optional<bus::RecordPlace> place = bus::PlaceOfLetter({.headers = letter.headers.view()});
@@ -41,10 +46,9 @@ class ResendingBox final : public bus::DeadLetterBox {
     const absl::Status stored = store_({place->partition.topic, place->partition.partition, place->offset,
                                         entry->set_aside_at, letter.key, letter.value, headers.view()});
     if (absl::IsInvalidArgument(stored)) return absl::FailedPreconditionError(stored.message());
-    return stored.ok() ? Discard(id) : stored;
+    return stored.ok() ? Discard({id}).front() : stored;
   }
 
- private:
   const RecordStorer store_;
   const std::unique_ptr<DeadLetterBox> letters_;
 };

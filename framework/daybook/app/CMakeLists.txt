@@ -21,6 +21,7 @@ daybook_module(app
           internal/json/masked_json.cc internal/json/message_json.cc internal/json/status_json.cc
           internal/json/flat_json.cc
           internal/admin/admin_server.cc internal/admin/dead_letter_pages.cc internal/admin/event_page.cc
+          internal/admin/outbox_letters.cc
           internal/admin/html_text.cc internal/admin/local_only.cc internal/admin/model_pages.cc
           internal/admin/admin_protection.cc internal/admin/state_page.cc
           internal/restart_watch.cc internal/role_settings.cc internal/roles.cc internal/service_parts.cc
@@ -108,7 +109,7 @@ if(DAYBOOK_BUILD_TESTS)
     DEPS daybook::app daybook::http_testing daybook::process_testing daybook::testing daybook_saga_test_proto)
   daybook_add_protos(daybook_recipes_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS recipes_test/v1/recipes.proto)
-  daybook_test(recipes_test SOURCES tests/outbox_test.cc tests/recipes_test.cc
+  daybook_test(recipes_test SOURCES tests/outbox_letters_test.cc tests/outbox_test.cc tests/recipes_test.cc
     DEPS daybook::app daybook::http_testing daybook::testing daybook_recipes_test_proto)
   daybook_add_protos(daybook_versioning_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS daybook_test/v1/changes.proto versioning_test/v1/contacts.proto)

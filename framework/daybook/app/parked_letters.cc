@@ -50,7 +50,10 @@ struct ParkedLetters::Letter {
                                    parked.first.value()),
             .set_aside_at = parked.recorded_at.value_or(Timestamp()),
             .error = "PARKED",
-            .message = parked.why};
+            .message = parked.why,
+            .if_discarded = absl::StrCat(parked.events, parked.events == 1 ? " parked event of " : " parked events of ",
+                                         parked.key, parked.events == 1 ? " is" : " are", " dropped. ", model,
+                                         " lacks ", parked.events == 1 ? "it" : "them", " until a rebuild.")};
   }
 };
 
@@ -128,18 +131,12 @@ std::vector<absl::Status> ParkedLetters::ReleaseAll(const std::vector<std::strin
   return results;
 }
 
-absl::Status ParkedLetters::SendBack(std::string_view id, bus::IfOvertaken if_overtaken) {
-  return SendAllBack({std::string(id)}, if_overtaken).front();
-}
-
-absl::Status ParkedLetters::Discard(std::string_view id) { return DiscardAll({std::string(id)}).front(); }
-
-std::vector<absl::Status> ParkedLetters::SendAllBack(const std::vector<std::string>& ids,
-                                                     bus::IfOvertaken /*later events wait behind it*/) {
+std::vector<absl::Status> ParkedLetters::Resend(const std::vector<std::string>& ids,
+                                                bus::IfOvertaken /*later events wait behind it*/) {
   return ReleaseAll(ids, projection::Unpark::kRetry);
 }
 
-std::vector<absl::Status> ParkedLetters::DiscardAll(const std::vector<std::string>& ids) {
+std::vector<absl::Status> ParkedLetters::Discard(const std::vector<std::string>& ids) {
   return ReleaseAll(ids, projection::Unpark::kDrop);
 }
 

@@ -29,10 +29,8 @@ class ParkedLetters final : public bus::DeadLetterBox {
   absl::StatusOr<std::vector<bus::DeadLetterEntry>> List() const override;
   std::map<std::string, std::uint64_t> Counts() const override;
   absl::StatusOr<bus::DeadLetterContent> Read(std::string_view id) override;
-  absl::Status SendBack(std::string_view id, bus::IfOvertaken if_overtaken) override;
-  absl::Status Discard(std::string_view id) override;
-  std::vector<absl::Status> SendAllBack(const std::vector<std::string>& ids, bus::IfOvertaken if_overtaken) override;
-  std::vector<absl::Status> DiscardAll(const std::vector<std::string>& ids) override;
+  std::vector<absl::Status> Resend(const std::vector<std::string>& ids, bus::IfOvertaken if_overtaken) override;
+  std::vector<absl::Status> Discard(const std::vector<std::string>& ids) override;
 
  private:
   struct Letter;

@@ -83,6 +83,7 @@ struct RemovedSetting {
 constexpr RemovedSetting kRemovedSettings[] = {
     {"edition", "The strict access rules always apply. Check them with --print_access, and remove the setting"},
     {"end_event_streams", "Make clients that read server-sent events to their end send wait=0, and remove the setting"},
+    {"replay_dead_letters", "Start the service without it, and run `daybook dead-letters ADDRESS resend --all`"},
 };
 
 // For a name that is not a setting of this program.

@@ -1,10 +1,10 @@
 # The contract, and the bus inside the process.
 daybook_module(bus
   HEADERS admin.h bus.h command_record.h consumer.h dead_letter.h dead_letter_box.h dead_letter_mark.h
-          dead_letter_replay.h dead_letter_topics.h dead_letter_writer.h event_record.h kept_topic.h membership.h
+          dead_letter_replay.h dead_letter_topics.h event_record.h kept_topic.h membership.h
           memory/memory_bus.h new_topic.h producer.h record.h send_and_wait.h transaction.h
   SOURCES admin.cc command_record.cc dead_letter.cc dead_letter_mark.cc dead_letter_replay.cc dead_letter_topics.cc
-          dead_letter_writer.cc event_record.cc internal/record_context.cc internal/sending.cc
+          event_record.cc internal/record_context.cc internal/sending.cc
           internal/dead_letter_sender.cc internal/partition_reader.cc internal/retention.cc internal/topic_setup.cc
           kept_topic.cc memory/internal/broker.cc memory/internal/groups.cc
           memory/internal/memory_consumer.cc memory/internal/memory_producer.cc memory/internal/topics.cc
@@ -51,7 +51,7 @@ daybook_module(kafka
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(bus_test
     SOURCES tests/admin_test.cc tests/command_record_test.cc tests/dead_letter_replay_test.cc
-            tests/dead_letter_topics_test.cc tests/dead_letter_writer_test.cc tests/event_record_test.cc
+            tests/dead_letter_topics_test.cc tests/dead_letter_sender_test.cc tests/event_record_test.cc
             tests/memory_contract_test.cc
     DEPS daybook::bus daybook::testing_bus)
   daybook_test(topic_source_test

@@ -1,5 +1,6 @@
 #include "daybook/bus/dead_letter.h"
 
+#include <cstddef>
 #include <cstdint>
 
 #include "absl/strings/numbers.h"
@@ -8,14 +9,31 @@
 #include "daybook/base/strings.h"
 
 namespace daybook::bus {
+namespace {
+
+constexpr std::string_view kOmittedHeader = "daybook.dead_letter.omitted_bytes";
+constexpr std::size_t kShortPartBytesMax = 300;
+
+}  // namespace
 
 std::string DeadLetterTopic(std::string_view topic) { return std::string(topic).append(".dlq"); }
 
 OutgoingRecord MakeDeadLetter(const Record& record, const DeadLetterCause& cause, std::string_view dead_letter_topic,
-                              HeaderList& headers) {
+                              HeaderList& headers, LetterContent content) {
+  const bool is_whole = content == LetterContent::kWhole;
+  const auto keeps = [&](std::optional<std::string_view> part) {
+    return is_whole || (content == LetterContent::kKey && part.value_or("").size() <= kShortPartBytesMax);
+  };
   headers.Clear();
   for (const Header& header : record.headers) {
-    headers.Add(header);
+    // Without its type, no reader can take the letter for an empty message.
+    if (is_whole || (header.name == "ce_id" && keeps(header.value))) headers.Add(header);
+  }
+  std::string message(cause.status.message());
+  if (!is_whole) {
+    headers.Add(kOmittedHeader, absl::StrCat(record.value.value_or("").size()));
+    message = content == LetterContent::kNone ? "" : ReplaceInvalidUtf8(message.substr(0, kShortPartBytesMax)) + ". ";
+    message += "The letter lacks the content, which its topic refused";
   }
   const std::string reason = ReasonOf(cause.status);
   const auto add = [&](std::string_view name, const std::string& value) {
@@ -29,13 +47,21 @@ OutgoingRecord MakeDeadLetter(const Record& record, const DeadLetterCause& cause
   add("stage", std::string(cause.stage));
   add("exception.class.name",
       absl::StrCat(absl::StatusCodeToString(cause.status.code()), reason.empty() ? "" : ":", reason));
-  add("exception.message", std::string(cause.status.message()));
+  add("exception.message", message);
   OutgoingRecord letter;
   letter.topic = dead_letter_topic;
-  letter.key = record.key;
-  letter.value = record.value;
+  if (keeps(record.key)) letter.key = record.key;
+  if (is_whole) letter.value = record.value;
   letter.headers = headers.view();
   return letter;
+}
+
+absl::Status CheckHasContent(const Record& letter) {
+  if (letter.value || !cloudevents::FindHeader(letter.headers, kOmittedHeader)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the letter lacks the content, which its topic refused. The original is ",
+                   PlaceOfLetter(letter).value_or(RecordPlace()).ToString(),
+                   ". Let its producer send it again, and discard the letter"));
 }
 
 std::string_view FindLetterHeader(const Record& letter, std::string_view name) {

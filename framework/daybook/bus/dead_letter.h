@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_BUS_DEAD_LETTER_H_
 #define DAYBOOK_BUS_DEAD_LETTER_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,6 +24,13 @@ struct DeadLetterCause {
   absl::Status status;
 };
 
+// What a letter keeps of its record, if the dead-letter topic refuses more. It always says where the record is.
+enum class LetterContent : std::uint8_t {
+  kWhole,
+  kKey,  // a short key and ce_id, and the start of the error's message
+  kNone,
+};
+
 // A record for the dead-letter topic: key, value and headers as they were, byte for byte, and behind them the headers
 // that Kafka Connect writes (__connect.errors.topic, .partition, .offset, .connector.name, .task.id, .stage,
 // .exception.class.name, .exception.message), so that what reads Connect's dead letters reads these. A reason
@@ -34,7 +42,10 @@ struct DeadLetterCause {
 //
 // It refers to its arguments; `headers` is replaced.
 OutgoingRecord MakeDeadLetter(const Record& record, const DeadLetterCause& cause, std::string_view dead_letter_topic,
-                              HeaderList& headers);
+                              HeaderList& headers, LetterContent content = LetterContent::kWhole);
+
+// kFailedPrecondition: the letter lacks its record's value, so it must not be resent.
+absl::Status CheckHasContent(const Record& letter);
 
 // What a letter says about its record under "__connect.errors.<name>": "exception.message". "" = nothing. If the record
 // was a letter itself, this is what the last one says.

@@ -21,8 +21,9 @@ struct DeadLetterEntry {
   std::string kept_in;  // "payee.commands.v1.dlq", "dead-letters/uk.ndjson"
   std::string record;   // where it was read: "payee.commands.v1/0@12"; "" = not known
   Timestamp set_aside_at;
-  std::string error;    // "INVALID_ARGUMENT:UNKNOWN_COMMAND_TYPE"
-  std::string message;  // what is wrong
+  std::string error;              // "INVALID_ARGUMENT:UNKNOWN_COMMAND_TYPE"
+  std::string message;            // what is wrong
+  std::string if_discarded = {};  // the consequence, if more is lost than one record
 };
 
 // What a record held, byte for byte, and the headers that say why it was set aside.
@@ -39,7 +40,7 @@ enum class IfOvertaken { kRefuse, kSendAnyway };
 // The dead letters of a process that wait for a decision: each is sent back or discarded, once.
 //
 //   for (const DeadLetterEntry& one : *box.List()) …
-//   DAYBOOK_RETURN_IF_ERROR(box.SendBack("3f0c1b9a77e2", IfOvertaken::kRefuse));
+//   DAYBOOK_RETURN_IF_ERROR(box.Resend({"3f0c1b9a77e2"}, IfOvertaken::kRefuse).front());
 //
 // Thread safety: every method from any thread. List and Counts are quick; the others wait for disks or brokers.
 // Invariants:
@@ -60,25 +61,12 @@ class DeadLetterBox {
   // of the next two.
   virtual absl::StatusOr<DeadLetterContent> Read(std::string_view id) = 0;
 
-  // Gives the record to those who read it first. kFailedPrecondition, too: it is overtaken, or cannot be sent back; the
-  // message says what helps.
-  virtual absl::Status SendBack(std::string_view id, IfOvertaken if_overtaken) = 0;
+  // Gives each record to its reader again, in this order, and returns each result. kFailedPrecondition, too: it is
+  // overtaken, or cannot be resent; the message says what helps.
+  virtual std::vector<absl::Status> Resend(const std::vector<std::string>& ids, IfOvertaken if_overtaken) = 0;
 
-  // Takes it off the list. Its record stays where it is kept.
-  virtual absl::Status Discard(std::string_view id) = 0;
-
-  // Likewise several, in this order. Gives for each how it went. Boxes that read much to decide about one letter
-  // override these, and read it once for all.
-  virtual std::vector<absl::Status> SendAllBack(const std::vector<std::string>& ids, IfOvertaken if_overtaken) {
-    std::vector<absl::Status> results;
-    for (const std::string& id : ids) results.push_back(SendBack(id, if_overtaken));
-    return results;
-  }
-  virtual std::vector<absl::Status> DiscardAll(const std::vector<std::string>& ids) {
-    std::vector<absl::Status> results;
-    for (const std::string& id : ids) results.push_back(Discard(id));
-    return results;
-  }
+  // Takes them off the list, and returns each result.
+  virtual std::vector<absl::Status> Discard(const std::vector<std::string>& ids) = 0;
 
   // Whether more letters wait than List and Counts have. They follow when some of these are dealt with.
   virtual bool HasMore() const { return false; }

@@ -65,15 +65,4 @@ absl::Status WriteLetterMarks(Bus& bus, std::string_view topic, std::span<const 
   return SendAndWait(bus, "handled", records, timeout);
 }
 
-absl::StatusOr<std::map<std::string, LetterEnd>> ReadLetterMarks(Bus& bus, std::string_view topic,
-                                                                 absl::Duration timeout) {
-  std::map<std::string, LetterEnd> marks;
-  const absl::Status read = ForEachRecord(bus, HandledTopic(topic), timeout, [&marks](const Record& record) {
-    if (const auto mark = ReadLetterMark(record)) marks[mark->letter] = mark->end;
-    return absl::OkStatus();
-  });
-  if (!read.ok() && !absl::IsNotFound(read)) return read;
-  return marks;
-}
-
 }  // namespace daybook::bus

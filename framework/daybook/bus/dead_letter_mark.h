@@ -1,14 +1,12 @@
 #ifndef DAYBOOK_BUS_DEAD_LETTER_MARK_H_
 #define DAYBOOK_BUS_DEAD_LETTER_MARK_H_
 
-#include <map>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/bus/bus.h"
 #include "daybook/bus/record.h"
@@ -42,10 +40,6 @@ std::optional<LetterMark> ReadLetterMark(const Record& record);
 // Notes them for the dead letters of `topic`, and returns when this is durable. Creates the HandledTopic.
 absl::Status WriteLetterMarks(Bus& bus, std::string_view topic, std::span<const LetterMark> marks,
                               absl::Duration timeout);
-
-// All marks for the dead letters of `topic`, by the letters' ids.
-absl::StatusOr<std::map<std::string, LetterEnd>> ReadLetterMarks(Bus& bus, std::string_view topic,
-                                                                 absl::Duration timeout);
 
 }  // namespace daybook::bus
 

@@ -14,7 +14,6 @@
 #include "absl/strings/numbers.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/hash.h"
-#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/dead_letter.h"
@@ -193,31 +192,25 @@ OutgoingRecord AsItIs(const Record& letter, const std::string& topic) {
           .timestamp = letter.timestamp};
 }
 
-enum class Verdict { kSend, kHasNoKey, kSentBefore, kOvertaken };
-
-// Sends some letters of a topic back, or all.
+// Sends some letters of a topic back.
 class Replay {
  public:
   Replay(Bus& bus, std::string topic, absl::Duration deadline)
       : bus_(bus), topic_(std::move(topic)), deadline_(deadline) {}
 
-  // Finds out what became of the records behind those that may go back. `from`: where the first of these letters lie;
-  // empty = all.
-  absl::Status Prepare(const std::map<TopicPartition, Offset>& from,
-                       absl::FunctionRef<bool(const std::string& id)> may_go_back);
+  // Finds out what became of the records behind those of `letters`. `from`: where the first of these letters lie.
+  absl::Status Prepare(const std::map<TopicPartition, Offset>& from, const std::map<std::string, RecordPlace>& letters);
 
-  // Each letter may go back once: a record that was set aside twice, as over a restart, has two letters.
-  Verdict Judge(const Record& letter) {
-    if (!letter.key.has_value()) return Verdict::kHasNoKey;
-    if (newest_.HasSentBack(letter)) return Verdict::kSentBefore;
-    return newest_.Overtakes(letter) ? Verdict::kOvertaken : Verdict::kSend;
-  }
-
-  // Gives `use` each letter from there on.
-  absl::Status ForEachLetter(const std::map<TopicPartition, Offset>& from,
-                             absl::FunctionRef<absl::Status(const Record& letter)> use) {
-    return from.empty() ? bus::ForEachRecord(bus_, DeadLetterTopic(topic_), Left(), use)
-                        : ForEachRecord(bus_, from, Left(), use);
+  absl::Status Judge(const Record& letter, const std::string& id) const {
+    if (!letter.key.has_value()) {
+      return absl::FailedPreconditionError(
+          "the record has no key, so later records for the same entity cannot be identified");
+    }
+    if (newest_.HasSentBack(letter))
+      return absl::AlreadyExistsError(AlreadyHandled(id, LetterEnd::kSentBack).message());
+    if (!newest_.Overtakes(letter)) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        "a later record of the same key is on the topic, and the older one could undo what it did");
   }
 
   absl::Status Send(internal::Sending& sending, const Record& letter) {
@@ -236,17 +229,17 @@ class Replay {
 };
 
 absl::Status Replay::Prepare(const std::map<TopicPartition, Offset>& from,
-                             absl::FunctionRef<bool(const std::string& id)> may_go_back) {
+                             const std::map<std::string, RecordPlace>& letters) {
   bool has_old_ones = false;
-  DAYBOOK_RETURN_IF_ERROR(ForEachLetter(from, [&](const Record& letter) {
+  DAYBOOK_RETURN_IF_ERROR(ForEachRecord(bus_, from, Left(), [&](const Record& letter) {
     newest_.SetAside(letter);
-    if (!may_go_back(LetterIdOf(letter))) return absl::OkStatus();
+    if (!letters.contains(LetterIdOf(letter))) return absl::OkStatus();
     newest_.Watch(letter);
     has_old_ones = has_old_ones || !LastSentBackFrom(letter).empty();
     return absl::OkStatus();
   }));
   // What is newer than a record that was sent back before may have been set aside before it.
-  if (has_old_ones && !from.empty()) {
+  if (has_old_ones) {
     DAYBOOK_RETURN_IF_ERROR(bus::ForEachRecord(bus_, DeadLetterTopic(topic_), Left(), [&](const Record& letter) {
       newest_.SetAside(letter);
       return absl::OkStatus();
@@ -255,60 +248,7 @@ absl::Status Replay::Prepare(const std::map<TopicPartition, Offset>& from,
   return newest_.Read(bus_, topic_, deadline_);
 }
 
-absl::Status StatusOf(Verdict verdict, const std::string& id) {
-  switch (verdict) {
-    case Verdict::kSend:
-      return absl::OkStatus();
-    case Verdict::kHasNoKey:
-      return absl::FailedPreconditionError(
-          "the record has no key, so later records for the same entity cannot be identified");
-    case Verdict::kSentBefore:
-      return absl::AlreadyExistsError(AlreadyHandled(id, LetterEnd::kSentBack).message());
-    case Verdict::kOvertaken:
-      return absl::FailedPreconditionError(
-          "a later record of the same key is on the topic, and the older one could undo what it did");
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
-
-absl::StatusOr<ReplayReport> ReplayDeadLetters(Bus& bus, std::string_view topic, absl::Duration timeout) {
-  Replay replay(bus, std::string(topic), MonotonicNow() + timeout);
-  std::set<std::string> found;  // later ones are left for the next call
-  DAYBOOK_RETURN_IF_ERROR(replay.Prepare({}, [&found](const std::string& id) {
-    found.insert(id);
-    return true;
-  }));
-  DAYBOOK_ASSIGN_OR_RETURN(const auto handled, ReadLetterMarks(bus, topic, replay.Left()));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<internal::Sending> sending,
-                           internal::Sending::Start(bus, "replay", {std::string(topic)}));
-  ReplayReport report;
-  std::set<std::string> sent;
-  DAYBOOK_RETURN_IF_ERROR(replay.ForEachLetter({}, [&](const Record& letter) -> absl::Status {
-    std::string id = LetterIdOf(letter);
-    if (!found.contains(id)) return absl::OkStatus();
-    const Verdict verdict = sent.contains(id) ? Verdict::kSentBefore : replay.Judge(letter);
-    if (verdict == Verdict::kSend && !handled.contains(id)) {
-      sent.insert(std::move(id));
-      return replay.Send(*sending, letter);
-    }
-    ++(verdict == Verdict::kHasNoKey ? report.without_key
-       : verdict == Verdict::kSend   ? report.handled
-                                     : report.overtaken);
-    return absl::OkStatus();
-  }));
-  DAYBOOK_RETURN_IF_ERROR(sending->Wait(replay.Left()));
-  report.sent = sent.size();
-  std::vector<LetterMark> marks;
-  for (const std::string& id : sent) marks.push_back({id, LetterEnd::kSentBack});
-  const absl::Status noted = WriteLetterMarks(bus, topic, marks, replay.Left());
-  if (!noted.ok()) {
-    Log(LogLevel::kWarning, "the dead letters were resent, but are still listed as pending",
-        {{"topic", std::string(topic)}, {"error", noted.ToString()}});
-  }
-  return report;
-}
 
 absl::StatusOr<std::map<std::string, absl::Status>> SendLettersBack(Bus& bus, const LettersToSend& letters,
                                                                     absl::Duration timeout) {
@@ -319,19 +259,17 @@ absl::StatusOr<std::map<std::string, absl::Status>> SendLettersBack(Bus& bus, co
   std::map<TopicPartition, Offset> from;
   for (const auto& [id, place] : letters.letters) Lower(from, place);
   const bool is_judged = !goes_elsewhere && letters.if_overtaken == IfOvertaken::kRefuse;
-  if (is_judged) {
-    DAYBOOK_RETURN_IF_ERROR(replay.Prepare(from, [&](const std::string& id) { return letters.letters.contains(id); }));
-  }
+  if (is_judged) DAYBOOK_RETURN_IF_ERROR(replay.Prepare(from, letters.letters));
   if (goes_elsewhere) DAYBOOK_RETURN_IF_ERROR(EnsureKeptTopic(bus.admin(), to, replay.Left()));
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<internal::Sending> sending,
                            internal::Sending::Start(bus, "replay", {to}));
   std::map<std::string, absl::Status> results;
-  DAYBOOK_RETURN_IF_ERROR(replay.ForEachLetter(from, [&](const Record& letter) -> absl::Status {
+  DAYBOOK_RETURN_IF_ERROR(ForEachRecord(bus, from, replay.Left(), [&](const Record& letter) -> absl::Status {
     const std::string id = LetterIdOf(letter);
     if (!letters.letters.contains(id) || results.contains(id)) return absl::OkStatus();
-    const Verdict verdict = is_judged ? replay.Judge(letter) : Verdict::kSend;
-    results[id] = StatusOf(verdict, id);
-    if (verdict != Verdict::kSend) return absl::OkStatus();
+    absl::Status& result = results[id] = CheckHasContent(letter);
+    if (is_judged) result.Update(replay.Judge(letter, id));
+    if (!result.ok()) return absl::OkStatus();
     return goes_elsewhere ? sending->Send(AsItIs(letter, to), replay.Left()) : replay.Send(*sending, letter);
   }));
   DAYBOOK_RETURN_IF_ERROR(sending->Wait(replay.Left()));

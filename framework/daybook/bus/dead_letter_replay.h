@@ -1,10 +1,8 @@
 #ifndef DAYBOOK_BUS_DEAD_LETTER_REPLAY_H_
 #define DAYBOOK_BUS_DEAD_LETTER_REPLAY_H_
 
-#include <cstdint>
 #include <map>
 #include <string>
-#include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -14,26 +12,6 @@
 #include "daybook/bus/dead_letter_box.h"
 
 namespace daybook::bus {
-
-struct ReplayReport {
-  std::uint64_t sent = 0;
-  std::uint64_t overtaken = 0;    // left alone: the topic has a later record of the key
-  std::uint64_t without_key = 0;  // left alone: what they belong to is not known
-  std::uint64_t handled = 0;      // left alone: sent back one by one, or discarded (dead_letter_mark.h)
-};
-
-// Sends the dead letters of a topic back to it, at its end and in their order: key, value and headers as they were
-// first read, without what MakeDeadLetter added, and with headers that say where and when this was. Their place in the
-// topic's order is lost, so a letter is sent only if no later record of its key was carried out: a newer state, or a
-// later command, must not be undone by an older one. A record that was sent back counts as old as it was at first.
-// Calling this again sends nothing twice. A letter that fails again is a new one.
-//
-//   DAYBOOK_ASSIGN_OR_RETURN(ReplayReport report, ReplayDeadLetters(*bus, "payee.commands.v1", absl::Minutes(10)));
-//
-// Keeps the keys of all letters in memory. Whoever else writes to the topic should be stopped meanwhile:
-// what it writes between the reading and the sending is not seen. kNotFound: there is no such topic, or it has no dead
-// letters; kUnavailable, kDeadlineExceeded: some may have been sent; calling it again is harmless.
-absl::StatusOr<ReplayReport> ReplayDeadLetters(Bus& bus, std::string_view topic, absl::Duration timeout);
 
 // Dead letters of one topic that are sent back together.
 struct LettersToSend {
@@ -45,13 +23,15 @@ struct LettersToSend {
   std::string sent_to = {};
 };
 
-// Likewise only these, and gives for each how it went. It reads what the topic and its dead letters have behind the
-// first of them, once for all.
-//   kFailedPrecondition  not sent: a later record of its key was carried out, or it has no key. Not if it goes to
-//                        another topic, nor with IfOvertaken::kSendAnyway
-//   kAlreadyExists       not sent, because it was sent back before. Likewise
+// Appends the letters' records to their topic, in their order and as they were first read, with headers that say where
+// and when that was. An old record must not undo a newer one, so it is sent only if no later record of its key was
+// executed. A resent record stays as old as it was. Returns each letter's result:
+//   kFailedPrecondition  it was stored without its content. Or, unless it goes to another topic or is sent anyway, it
+//                        has no key, or a later record of its key was executed
+//   kAlreadyExists       it was resent before
 //   kNotFound            the letter was deleted from its topic
-// Errors of the whole call as above.
+// It reads both topics once, from the first of these letters on. After an error of the whole call, some letters may
+// have been sent, and repeating it is harmless.
 absl::StatusOr<std::map<std::string, absl::Status>> SendLettersBack(Bus& bus, const LettersToSend& letters,
                                                                     absl::Duration timeout);
 

@@ -376,13 +376,7 @@ absl::StatusOr<DeadLetterContent> DeadLetterTopics::Read(std::string_view id) {
   return ReadAt(impl_->bus, letter.place, impl_->options.timeout);
 }
 
-absl::Status DeadLetterTopics::SendBack(std::string_view id, IfOvertaken if_overtaken) {
-  return SendAllBack({std::string(id)}, if_overtaken).front();
-}
-
-absl::Status DeadLetterTopics::Discard(std::string_view id) { return DiscardAll({std::string(id)}).front(); }
-
-std::vector<absl::Status> DeadLetterTopics::SendAllBack(const std::vector<std::string>& ids, IfOvertaken if_overtaken) {
+std::vector<absl::Status> DeadLetterTopics::Resend(const std::vector<std::string>& ids, IfOvertaken if_overtaken) {
   const DeadLetterTopicsOptions& options = impl_->options;
   const absl::Duration deadline = MonotonicNow() + options.timeout;  // for the letters of all topics
   return impl_->DecideAll(ids, LetterEnd::kSentBack,
@@ -400,7 +394,7 @@ std::vector<absl::Status> DeadLetterTopics::SendAllBack(const std::vector<std::s
                           });
 }
 
-std::vector<absl::Status> DeadLetterTopics::DiscardAll(const std::vector<std::string>& ids) {
+std::vector<absl::Status> DeadLetterTopics::Discard(const std::vector<std::string>& ids) {
   return impl_->DecideAll(ids, LetterEnd::kDiscarded,
                           [](const std::string&, const std::map<std::string, RecordPlace>& letters) {
                             Impl::Results results;

@@ -47,10 +47,8 @@ class DeadLetterTopics final : public DeadLetterBox {
   absl::StatusOr<std::vector<DeadLetterEntry>> List() const override;
   std::map<std::string, std::uint64_t> Counts() const override;
   absl::StatusOr<DeadLetterContent> Read(std::string_view id) override;
-  absl::Status SendBack(std::string_view id, IfOvertaken if_overtaken) override;
-  absl::Status Discard(std::string_view id) override;
-  std::vector<absl::Status> SendAllBack(const std::vector<std::string>& ids, IfOvertaken if_overtaken) override;
-  std::vector<absl::Status> DiscardAll(const std::vector<std::string>& ids) override;
+  std::vector<absl::Status> Resend(const std::vector<std::string>& ids, IfOvertaken if_overtaken) override;
+  std::vector<absl::Status> Discard(const std::vector<std::string>& ids) override;
   bool HasMore() const override;
 
  private:

@@ -45,7 +45,7 @@ struct TopicEventSourceOptions {
   absl::Duration overtaken_max = absl::Seconds(10);
   // Called with a record that is passed over (invariant 4), on a feed's thread; one at a time, those of a partition in
   // their order. It must return at once: feeds that meet such records wait for it. For the dead letters
-  // (dead_letter_writer.h). May be empty.
+  // (internal/dead_letter_sender.h). May be empty.
   std::function<void(const Record& record, const absl::Status& why)> on_foreign;
   const Clock* clock = &Clock::System();
   // Called with the log's timelines (kTimelinesHeader) whenever the topics show a new one, before any event of that

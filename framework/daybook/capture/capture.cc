@@ -14,7 +14,6 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/direct_capture.h"
-#include "daybook/capture/dead_letter_files.h"
 #include "daybook/capture/executor_sink.h"
 #include "daybook/capture/file_feed.h"
 #include "daybook/capture/gateway_status.h"
@@ -103,7 +102,7 @@ absl::Status CaptureInApp::ReadSettings(const app::Settings& settings) {
   using enum app::internal::ProcessRole;
   gateway_.reset();
   if (settings.roles.Has(kGateway)) {
-    DAYBOOK_ASSIGN_OR_RETURN(gateway_, internal::ReadGatewayRole(live_, settings));
+    DAYBOOK_ASSIGN_OR_RETURN(gateway_, internal::ReadGatewayRole(live_));
   } else if (!dry_run_) {
     DAYBOOK_RETURN_IF_ERROR(internal::CheckIsNoGatewayDirectory(settings.data_dir));
   }
@@ -141,7 +140,7 @@ absl::Status CaptureInApp::Check() const {
 std::optional<absl::Status> CaptureInApp::RunInstead(const App& app, const app::Settings& settings) {
   if (dry_run_) return DryRun({.database = &database_, .instance = instance_}, records_, std::cout);
   if (missing_rows_ == MissingRowsAction::kNone) {
-    return gateway_ ? std::optional(internal::RunAsGateway(*gateway_, app, settings, std::cout)) : std::nullopt;
+    return gateway_ ? std::optional(internal::RunAsGateway(*gateway_, app, settings)) : std::nullopt;
   }
   if (live_.sources.empty()) {
     return HandleStoredMissingRows(app, database_, settings.data_dir, instance_, missing_rows_, std::cout);
@@ -184,8 +183,7 @@ absl::Status CaptureInApp::StartFile(app::Engine& engine, app::Host& host) const
   FileFeed& feed = host.Keep(std::move(started));
   host.AtStop([&feed] { feed.Stop(); });
   for (store::OpenStore& store : feed.stores()) host.AddStore(options.data_dir, std::move(store));
-  std::vector files{DeadLetterFiles::Source{absl::StrCat(database_.name, "-", instance_), /*resend=*/nullptr}};
-  host.AddDeadLetters(host.Keep(std::make_unique<DeadLetterFiles>(options.data_dir, std::move(files))));
+  host.AddDeadLetters(feed.letters());
   ExposeCounters(
       {}, [&feed] { return feed.counters(); }, host.metrics());
   internal::AddIncompletePage(host.pages(), [&feed, instance = instance_] {

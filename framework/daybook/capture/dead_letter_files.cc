@@ -59,11 +59,31 @@ std::optional<std::string> BytesIn(const json::object& from, const std::string& 
   return bytes;
 }
 
+bus::HeaderList HeadersIn(const json::object& line) {
+  bus::HeaderList found;
+  const json::value* const headers = line.if_contains("headers");
+  if (headers == nullptr || !headers->is_array()) return found;
+  for (const json::value& header : headers->as_array()) {
+    if (!header.is_array() || header.as_array().size() != 2) continue;
+    if (!header.at(0).is_string() || !header.at(1).is_string()) continue;
+    found.Add(std::string(header.at(0).as_string()), std::string(header.at(1).as_string()));
+  }
+  return found;
+}
+
+// Where a change record was first read, even if it has been resent since.
+bus::RecordPlace PlaceIn(const json::object& line) {
+  const bus::RecordPlace own = {
+      {TextIn(line, "topic"), bus::BusPartition(static_cast<std::int32_t>(NumberIn(line, "partition")))},
+      bus::Offset(NumberIn(line, "offset"))};
+  if (!own.partition.topic.ends_with(".replay")) return own;
+  bus::HeaderList headers = HeadersIn(line);
+  return bus::PlaceOfLetter({.headers = headers.view()}).value_or(own);
+}
+
 // What was set aside, without anything of its content.
 std::string RecordIn(const json::object& line) {
-  if (line.contains("topic")) {
-    return absl::StrCat(TextIn(line, "topic"), "/", NumberIn(line, "partition"), "@", NumberIn(line, "offset"));
-  }
+  if (line.contains("topic")) return PlaceIn(line).ToString();
   if (line.contains("place")) return TextIn(line, "place");
   if (line.contains("aggregate")) return absl::StrCat("the aggregate ", TextIn(line, "aggregate"));
   return absl::StrCat("the command ", TextIn(line, "type"));
@@ -84,9 +104,7 @@ struct Letter {
 // A change record that can go back.
 struct Sendable {
   DeadLetterFiles::Source source;
-  std::string topic;
-  bus::BusPartition partition;
-  bus::Offset offset;
+  bus::RecordPlace place;
   std::string message;
 };
 
@@ -191,15 +209,7 @@ absl::StatusOr<Sendable> DeadLetterFiles::Impl::SendableOf(std::string_view id) 
         "only change records can be resent. The gateway retries this when one of its rows changes: remove the cause, "
         "and discard this dead letter");
   }
-  if (!file.source.resend) {
-    return absl::FailedPreconditionError(absl::StrCat("this process reads recorded changes. Restart it with ",
-                                                      file.path, " as the file of recorded changes"));
-  }
-  return Sendable{.source = file.source,
-                  .topic = TextIn(line, "topic"),
-                  .partition = bus::BusPartition(static_cast<std::int32_t>(NumberIn(line, "partition"))),
-                  .offset = bus::Offset(NumberIn(line, "offset")),
-                  .message = letter.entry.message};
+  return Sendable{.source = file.source, .place = PlaceIn(line), .message = letter.entry.message};
 }
 
 absl::Status DeadLetterFiles::Impl::Handle(const std::string& id) {
@@ -254,24 +264,17 @@ absl::StatusOr<bus::DeadLetterContent> DeadLetterFiles::Read(std::string_view id
   }
   content.key = BytesIn(line, "key");
   content.value = BytesIn(line, "value");
-  const json::value* const headers = line.if_contains("headers");
-  if (headers == nullptr || !headers->is_array()) return content;
-  for (const json::value& header : headers->as_array()) {
-    if (!header.is_array() || header.as_array().size() != 2) continue;
-    if (!header.at(0).is_string() || !header.at(1).is_string()) continue;
-    content.headers.Add(std::string(header.at(0).as_string()), std::string(header.at(1).as_string()));
-  }
+  content.headers = HeadersIn(line);
   return content;
 }
 
-absl::Status DeadLetterFiles::SendBack(std::string_view id, bus::IfOvertaken /*rows know their own order*/) {
-  absl::MutexLock deciding(&impl_->deciding);
+absl::Status DeadLetterFiles::ResendOne(const std::string& id) {
   DAYBOOK_ASSIGN_OR_RETURN(bus::DeadLetterContent content, Read(id));
   DAYBOOK_ASSIGN_OR_RETURN(const Sendable sendable, impl_->SendableOf(id));
   bus::Record record;
-  record.topic = sendable.topic;
-  record.partition = sendable.partition;
-  record.offset = sendable.offset;
+  record.topic = sendable.place.partition.topic;
+  record.partition = sendable.place.partition.partition;
+  record.offset = sendable.place.offset;
   if (content.key) record.key = *content.key;
   if (content.value) record.value = *content.value;
   record.headers = content.headers.view();
@@ -281,14 +284,26 @@ absl::Status DeadLetterFiles::SendBack(std::string_view id, bus::IfOvertaken /*r
   DAYBOOK_RETURN_IF_ERROR(
       sendable.source.resend(bus::MakeDeadLetter(record, {component, "VALUE_CONVERTER", why}, "", headers)));
   absl::MutexLock lock(&impl_->mu);
-  return impl_->Handle(std::string(id));
+  return impl_->Handle(id);
 }
 
-absl::Status DeadLetterFiles::Discard(std::string_view id) {
+std::vector<absl::Status> DeadLetterFiles::Resend(const std::vector<std::string>& ids,
+                                                  bus::IfOvertaken /*rows know their own order*/) {
+  absl::MutexLock deciding(&impl_->deciding);
+  std::vector<absl::Status> results;
+  for (const std::string& id : ids) results.push_back(ResendOne(id));
+  return results;
+}
+
+std::vector<absl::Status> DeadLetterFiles::Discard(const std::vector<std::string>& ids) {
   absl::MutexLock deciding(&impl_->deciding);
   absl::MutexLock lock(&impl_->mu);
-  DAYBOOK_ASSIGN_OR_RETURN(const Letter letter, impl_->Find(id));
-  return impl_->Handle(letter.entry.id);
+  std::vector<absl::Status> results;
+  for (const std::string& id : ids) {
+    const absl::Status found = impl_->Find(id).status();
+    results.push_back(found.ok() ? impl_->Handle(id) : found);
+  }
+  return results;
 }
 
 }  // namespace daybook::capture

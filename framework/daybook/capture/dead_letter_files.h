@@ -26,8 +26,7 @@ class DeadLetterFiles final : public bus::DeadLetterBox {
  public:
   struct Source {
     std::string name;  // of its file: "bos-uk"
-    // Gives a change record to the gateway again, with headers that say where it was read first. None: it cannot,
-    // because it reads recorded changes.
+    // Gives a change record to the gateway again, with headers that say where it was read first.
     std::function<absl::Status(bus::OutgoingRecord record)> resend;
   };
 
@@ -37,10 +36,12 @@ class DeadLetterFiles final : public bus::DeadLetterBox {
   absl::StatusOr<std::vector<bus::DeadLetterEntry>> List() const override;
   std::map<std::string, std::uint64_t> Counts() const override;
   absl::StatusOr<bus::DeadLetterContent> Read(std::string_view id) override;
-  absl::Status SendBack(std::string_view id, bus::IfOvertaken if_overtaken) override;
-  absl::Status Discard(std::string_view id) override;
+  std::vector<absl::Status> Resend(const std::vector<std::string>& ids, bus::IfOvertaken if_overtaken) override;
+  std::vector<absl::Status> Discard(const std::vector<std::string>& ids) override;
 
  private:
+  absl::Status ResendOne(const std::string& id);
+
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/reason.h"
 #include "daybook/bus/command_record.h"
 #include "daybook/capture/output_records.h"
 
@@ -23,8 +24,11 @@ absl::Status ExecutorSink::Publish(const cdc::Command& command, Done done) {
   taken.payload = command.payload;
   AddOwner(owner_of_, command, taken);
   const absl::Status status =
-      router_.Execute(taken, std::move(options),
-                      [done](const absl::StatusOr<runtime::CommandOutcome>& outcome) { done(outcome.status()); });
+      router_.Execute(taken, std::move(options), [done](const absl::StatusOr<runtime::CommandOutcome>& outcome) {
+        if (!outcome.ok() || !outcome->rejection) return done(outcome.status());
+        const std::string& reason = outcome->rejection->reason;  // its message may be personal
+        done(WithReason(absl::FailedPreconditionError("the aggregate rejected it: " + reason), reason));
+      });
   // An error from Publish itself would be offered again for ever; this one is final.
   if (!status.ok()) done(status);
   return absl::OkStatus();

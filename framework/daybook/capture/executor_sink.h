@@ -18,8 +18,8 @@ namespace daybook::capture {
 //   auto gateway = InstanceGateway::Open(options, kv.get(), &sink);
 //
 // Thread safety: as CommandSink. The router outlives it.
-// Invariants: a command is acknowledged once its outcome is durable, a rejection too; an unknown type is
-// kInvalidArgument, so that the gateway sets it aside.
+// Invariants: a command is acknowledged once its outcome is durable. A rejection or an unknown type is an error, so
+// that the gateway keeps the command as a dead letter.
 class ExecutorSink : public cdc::CommandSink {
  public:
   // `owner_of`: as Database::owners gives it.

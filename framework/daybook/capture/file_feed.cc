@@ -1,5 +1,8 @@
 #include "daybook/capture/file_feed.h"
 
+#include <functional>
+#include <map>
+#include <optional>
 #include <stop_token>
 #include <thread>
 #include <utility>
@@ -11,6 +14,8 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/dead_letter.h"
+#include "daybook/capture/dead_letter_files.h"
 #include "daybook/capture/executor_sink.h"
 #include "daybook/capture/instance_gateway.h"
 #include "daybook/capture/internal/log_lineage.h"
@@ -23,6 +28,13 @@ namespace daybook::capture {
 namespace {
 
 constexpr absl::Duration kTick = absl::Milliseconds(20);
+constexpr absl::Duration kResendWait = absl::Seconds(10);
+constexpr char kResentRecords[] = "records.replay";  // not a topic: it gives resent records offsets of their own
+
+struct Correction {
+  bus::RecordPlace place;
+  bus::DeadLetterContent content;
+};
 
 std::int64_t Number(std::uint64_t value) { return static_cast<std::int64_t>(value); }
 
@@ -70,13 +82,25 @@ struct FileFeed::Impl {
 
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu);
   void Ingest() ABSL_LOCKS_EXCLUDED(mu);
-  absl::Status Step();
+  absl::Status Step() ABSL_LOCKS_EXCLUDED(gateway_mu);
+  void NoteIfCorrection(const cdc::Record& record);
+  absl::Status ApplyCorrections();
+  absl::Status Resend(const bus::OutgoingRecord& letter) ABSL_LOCKS_EXCLUDED(mu, gateway_mu);
+  absl::Status Apply(const bus::OutgoingRecord& letter) ABSL_LOCKS_EXCLUDED(gateway_mu);
 
   const FileFeedOptions options;
   app::Engine& engine;
   ExecutorSink sink;
   std::unique_ptr<store::KeyValue> rows;
   std::unique_ptr<InstanceGateway> gateway;
+  absl::Mutex gateway_mu;  // once the file is ingested, operators use the gateway too
+  DeadLetterFiles letters{
+      options.data_dir,
+      {{absl::StrCat(options.database->name, "-", options.instance), std::bind_front(&Impl::Resend, this)}}};
+
+  // The thread's.
+  std::map<std::string, std::string> letter_ids;  // of those that were pending at the start, by their record's place
+  std::map<std::string, Correction> corrections;  // by the letter's id
 
   absl::Mutex mu;
   bool ingested ABSL_GUARDED_BY(mu) = false;
@@ -95,7 +119,10 @@ void FileFeed::Impl::Ingest() {
     reported = now;
     LogProgress(progress, now - begun);
   };
+  const std::vector<bus::DeadLetterEntry> pending = letters.List().value_or(std::vector<bus::DeadLetterEntry>());
+  for (const bus::DeadLetterEntry& letter : pending) letter_ids[letter.record] = letter.id;
   absl::Status result = options.records.empty() ? gateway->SendAll() : gateway->IngestFile(options.records, report);
+  if (result.ok()) result = ApplyCorrections();
   LogResult(result, gateway->counters(), options.clock->Monotonic() - begun);
   absl::MutexLock lock(&mu);
   status = std::move(result);
@@ -103,8 +130,64 @@ void FileFeed::Impl::Ingest() {
   visible_from = engine.LogEnds();
 }
 
+void FileFeed::Impl::NoteIfCorrection(const cdc::Record& record) {
+  if (letter_ids.empty()) return;
+  const bus::RecordPlace place = {{std::string(record.topic), bus::BusPartition(record.partition)},
+                                  bus::Offset(record.offset)};
+  const auto id = letter_ids.find(place.ToString());
+  if (id == letter_ids.end()) return;
+  const absl::StatusOr<bus::DeadLetterContent> kept = letters.Read(id->second);
+  if (!kept.ok() || (kept->key == record.key && kept->value == record.value)) return;
+  Correction& correction = corrections[id->second] = {place, {}};
+  correction.content.key = record.key;
+  correction.content.value = record.value;
+  for (const cdc::RecordHeader& header : record.headers) correction.content.headers.Add(header.name, header.value);
+}
+
+absl::Status FileFeed::Impl::ApplyCorrections() {
+  for (auto& [id, correction] : corrections) {
+    const bus::Record record = {.topic = correction.place.partition.topic,
+                                .partition = correction.place.partition.partition,
+                                .offset = correction.place.offset,
+                                .key = correction.content.key,
+                                .value = correction.content.value,
+                                .headers = correction.content.headers.view()};
+    bus::HeaderList headers;
+    DAYBOOK_RETURN_IF_ERROR(Apply(bus::MakeDeadLetter(record, {}, "", headers)));
+    const absl::Status ended = letters.Discard({id}).front();
+    if (!absl::IsFailedPrecondition(ended)) DAYBOOK_RETURN_IF_ERROR(ended);  // an operator may have been faster
+    Log(LogLevel::kInfo, "a corrected record replaces a dead letter", {{"id", id}});
+  }
+  corrections.clear();
+  return absl::OkStatus();
+}
+
+absl::Status FileFeed::Impl::Resend(const bus::OutgoingRecord& letter) {
+  {
+    absl::MutexLock lock(&mu);
+    if (!ingested) return absl::UnavailableError("the file is still being read. Try again when the service is ready");
+    DAYBOOK_RETURN_IF_ERROR(Annotate(status, "the gateway has stopped"));
+  }
+  return Apply(letter);
+}
+
+// A record that fails again becomes a new letter.
+absl::Status FileFeed::Impl::Apply(const bus::OutgoingRecord& letter) {
+  absl::MutexLock lock(&gateway_mu);
+  cdc::Gateway& target = gateway->engine();
+  const std::optional<cdc::InputPosition> last = target.PositionIn(kResentRecords, 0);
+  cdc::Record record = {
+      .topic = kResentRecords, .offset = last ? last->offset + 1 : 0, .key = letter.key, .value = letter.value};
+  for (const bus::Header& header : letter.headers) record.headers.push_back({header.name, header.value.value_or("")});
+  DAYBOOK_RETURN_IF_ERROR(target.Ingest({&record, 1}));
+  DAYBOOK_RETURN_IF_ERROR(target.Flush());
+  const absl::Status drained = target.Drain(kResendWait);
+  return absl::IsDeadlineExceeded(drained) ? absl::OkStatus() : drained;  // its commands are stored, and follow
+}
+
 // Publishes what is due. All that there is was read, so that what the newest snapshot lacks can be looked for too.
 absl::Status FileFeed::Impl::Step() {
+  absl::MutexLock lock(&gateway_mu);
   DAYBOOK_RETURN_IF_ERROR(gateway->Tick());
   if (!gateway->engine().SnapshotEndedAt()) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const bool done, gateway->engine().CheckSnapshot(kSnapshotRowsPerStep));
@@ -148,6 +231,8 @@ absl::StatusOr<std::unique_ptr<FileFeed>> FileFeed::Start(const FileFeedOptions&
   gateway.data_dir = options.data_dir;
   gateway.instance = options.instance;
   gateway.clock = options.clock;
+  gateway.replay_topic = kResentRecords;
+  gateway.on_file_record = std::bind_front(&Impl::NoteIfCorrection, impl.get());
   DAYBOOK_ASSIGN_OR_RETURN(impl->gateway, InstanceGateway::Open(gateway, impl->rows.get(), &impl->sink));
   DAYBOOK_RETURN_IF_ERROR(internal::ResendIfLogLostEvents(engine, *impl->rows, impl->gateway->engine()));
   std::unique_ptr<FileFeed> feed(new FileFeed(std::move(impl)));
@@ -187,6 +272,8 @@ std::vector<store::OpenStore> FileFeed::stores() const {
   if (impl_->options.data_dir.empty()) return {};
   return {{.folder = absl::StrCat("gateway/", impl_->options.instance), .rows = impl_->rows.get()}};
 }
+
+bus::DeadLetterBox& FileFeed::letters() { return impl_->letters; }
 
 cdc::GatewayCounters FileFeed::counters() const { return impl_->gateway->counters(); }
 

@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/base/clock.h"
+#include "daybook/bus/dead_letter_box.h"
 #include "daybook/capture/instance_gateway.h"
 #include "daybook/store/key_value.h"
 #include "daybook/store/rocks/rocks_checkpoint.h"
@@ -45,6 +46,10 @@ class FileFeed {
 
   // OK once the file has been ingested and every read model shows it; else what is missing, or why it stopped.
   absl::Status Readiness() const;
+
+  // A resent letter is applied at once. So is a record of the file that has a pending letter's offset, but another key
+  // or value: it counts as that letter's correction.
+  bus::DeadLetterBox& letters();
 
   cdc::GatewayCounters counters() const;
   cdc::IncompleteTransactions incomplete_transactions() const;

@@ -63,6 +63,7 @@ struct InstanceGateway::Impl {
 
   Database::Mappings mappings;
   std::unique_ptr<cdc::Gateway> gateway;
+  std::function<void(const cdc::Record&)> on_file_record;
   std::atomic<bool> cancelled = false;
 };
 
@@ -75,6 +76,7 @@ absl::StatusOr<std::unique_ptr<InstanceGateway>> InstanceGateway::Open(InstanceG
   const Database& database = *options.database;
   auto impl = std::make_unique<Impl>();
   impl->mappings = database.mappings(options.instance);
+  impl->on_file_record = std::move(options.on_file_record);
   cdc::GatewayOptions engine;
   engine.name = absl::StrCat(database.name, "-", options.instance);
   engine.catalog = database.catalog;
@@ -102,6 +104,7 @@ absl::Status InstanceGateway::Impl::IngestBatch(const cdc::RecordBatch& batch, c
         {{"error", std::string(bad.why.message())}});
     DAYBOOK_RETURN_IF_ERROR(gateway->SetAside(bad.raw, absl::StrCat("line ", bad.line), bad.why));
   }
+  if (on_file_record) std::ranges::for_each(batch.records(), std::cref(on_file_record));
   while (!cancelled.load()) {
     absl::Status status = gateway->IngestAndPrefetch(batch.records(), prefetch);
     if (!absl::IsResourceExhausted(status)) return status;

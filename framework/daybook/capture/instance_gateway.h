@@ -29,6 +29,8 @@ struct InstanceGatewayOptions {
   std::string replay_topic;
   bool checks_connector_version = false;
   bool sink_may_be_ahead = false;
+  // Sees each record of a file, even if its offset was read before. May be empty.
+  std::function<void(const cdc::Record&)> on_file_record = {};
 };
 
 // How far an ingestion is; given to the caller's progress function.

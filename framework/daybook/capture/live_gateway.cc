@@ -284,6 +284,8 @@ absl::Status LiveGateway::Impl::ActivateAtEnds() {
 // What gateways have handed over, and, as long as answers let them hand over more, that too.
 absl::Status LiveGateway::Impl::DeliverOutput() {
   if (publisher == nullptr) return absl::OkStatus();
+  // What could not be delivered may have become a dead letter in the data directory.
+  if (phase.load() == Phase::kActive && inputs->outbox() == 0) SetDelivery(absl::OkStatus());
   const absl::Duration until = EndOfTurn();
   for (int i = 0; i < kDeliveriesInARow; ++i) {
     const bool any = publisher->has_undelivered();

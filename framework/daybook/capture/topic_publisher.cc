@@ -7,10 +7,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/size_limit.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/base/trace.h"
+#include "daybook/bus/internal/topic_setup.h"
 #include "daybook/bus/kept_topic.h"
 #include "daybook/capture/database.h"
 #include "daybook/capture/output_records.h"
@@ -25,6 +27,7 @@ namespace {
 constexpr absl::Duration kEndTimeout = absl::Seconds(10);  // of a flush or a commit, with what it takes to try again
 constexpr absl::Duration kAdminTimeout = absl::Seconds(5);
 constexpr absl::Duration kRememberRefusal = absl::Seconds(30);  // of the creation of a dead-letter topic
+constexpr int kLetterAbortsMax = 3;                             // a change of the active gateway can cause one
 
 // Calls again as long as the answer says so.
 template <class Call>
@@ -34,6 +37,15 @@ absl::Status Persistently(const Clock& clock, Call call) {
     const absl::Status status = call();
     if (bus::FailureOf(status) != TransactionFailure::kRetry || clock.Monotonic() > give_up) return status;
   }
+}
+
+// A record that the brokers refuse would abort the transaction, and so delay the commands.
+absl::Status CheckTakesAnyRecord(bus::Admin& admin, const std::string& topic) {
+  constexpr std::size_t kNeeded = daybook::internal::kRecordBytesMax;
+  const absl::StatusOr<bus::TopicSpec> spec = admin.DescribeTopic(topic, kAdminTimeout);
+  if (!spec.ok() || bus::internal::RecordLimitOf(*spec).value_or(kNeeded) >= kNeeded) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("raise the max.message.bytes of ", topic, " to ", bus::internal::kDefaultTopicLimitBytes));
 }
 
 }  // namespace
@@ -69,13 +81,20 @@ struct TopicPublisher::Impl {
       std::string topic;
       bus::HeaderList headers;
       const bus::OutgoingRecord record = ToDeadLetterRecord(letter, by_, topic, headers);
-      const absl::Status there = impl_->EnsureDeadLetterTopic(topic);
+      absl::Status there = impl_->EnsureDeadLetterTopic(topic);
+      if (const auto aborts = impl_->aborts.find(letter.id);
+          aborts != impl_->aborts.end() && aborts->second >= kLetterAbortsMax) {
+        impl_->aborts.erase(aborts);
+        there = absl::InvalidArgumentError(absl::StrCat("the brokers refuse this dead letter on ", topic));
+      }
       if (absl::IsUnavailable(there)) return there;
       if (!there.ok()) {
-        done(there);
+        done(there);  // it goes to the data directory
         return absl::OkStatus();
       }
-      return impl_->Send(record, std::move(done), Timestamp());
+      DAYBOOK_RETURN_IF_ERROR(impl_->Send(record, std::move(done), Timestamp()));
+      impl_->unflushed_letters.insert(letter.id);
+      return absl::OkStatus();
     }
 
    private:
@@ -129,6 +148,9 @@ struct TopicPublisher::Impl {
   absl::Duration opened_at;
   absl::Status broken;  // why the open transaction takes no more
   std::vector<Pending> pending;
+  // The brokers refuse a record by aborting its transaction, and do not say which one it was.
+  std::set<Uuid> unflushed_letters;
+  std::map<Uuid, int> aborts;  // by letter
   std::uint64_t transactions = 0;
 };
 
@@ -137,10 +159,11 @@ absl::Status TopicPublisher::Impl::EnsureDeadLetterTopic(const std::string& topi
   const auto refusal = refusals.find(topic);
   if (refusal != refusals.end() && options.clock->Monotonic() < refusal->second.retry_at) return refusal->second.why;
   absl::Status ensured = bus::EnsureKeptTopic(topics.admin(), topic, kAdminTimeout);
+  if (ensured.ok()) ensured = CheckTakesAnyRecord(topics.admin(), topic);
   if (ensured.ok()) dead_letter_topics.insert(topic);
   if (ensured.ok() || absl::IsUnavailable(ensured)) return ensured;
   if (refusal == refusals.end()) {
-    Log(LogLevel::kWarning, "dead letters go to the data directory, because their topic cannot be created",
+    Log(LogLevel::kWarning, "dead letters go to the data directory, because their topic cannot be used",
         {{"error", ensured.ToString()}});
   }
   refusals[topic] = {ensured, options.clock->Monotonic() + kRememberRefusal};
@@ -186,6 +209,7 @@ absl::Status TopicPublisher::Impl::Flush() {
   DAYBOOK_RETURN_IF_ERROR(broken);
   if (pending.empty()) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(Persistently(*options.clock, [this] { return producer->Flush(kEndTimeout); }));
+  for (const Uuid& id : std::exchange(unflushed_letters, {})) aborts.erase(id);
   Answer(absl::OkStatus());
   return absl::OkStatus();
 }
@@ -201,6 +225,11 @@ absl::Status TopicPublisher::Impl::Commit() {
 absl::Status TopicPublisher::Impl::Fail(const absl::Status& why) {
   ready = false;
   open = false;
+  if (!unflushed_letters.empty()) dead_letter_topics.clear();  // a limit may have been lowered
+  const TransactionFailure failure = bus::FailureOf(why);
+  for (const Uuid& id : std::exchange(unflushed_letters, {})) {
+    if (failure != TransactionFailure::kRetry && failure != TransactionFailure::kFenced) ++aborts[id];
+  }
   broken = absl::OkStatus();
   Answer(absl::UnavailableError(why.message()));
   return why;

@@ -68,7 +68,7 @@ struct DeadLetter {
 // before Publish returns.
 // Invariants that an implementation keeps:
 //   1. OK from Publish promises that `done` is called exactly once; an error promises that it never is.
-//   2. `done(OK)` only once the command can no longer be lost. A rejection by the aggregate is an answer too: OK.
+//   2. `done(OK)` only once the command can no longer be lost.
 //   3. With Recall::kReadBack everything it has ever passed on, in its order, is given to Gateway::Observe before a
 //      gateway over the same store publishes again, at the latest.
 // What it may rely on: commands of one stream come one after the other, the next only after the last one's `done`.

@@ -30,6 +30,11 @@ namespace daybook {
 //   };
 //   app.Outbox<Reminders, Invoice>();
 //
+// A refused call and a rejected command become dead letters, unless the outbox lists the call's name or the rejection's
+// reason:
+//
+//   static constexpr std::string_view kExpectedRefusals[] = {"mail", "ALREADY_PAID"};
+//
 // Thread safety: use it from one thread, and only during the call to On.
 // Invariant: On is deterministic, because it runs again after a crash.
 class Outgoing {
@@ -73,6 +78,16 @@ class Outgoing {
 };
 
 namespace internal {
+
+// Returns the kExpectedRefusals of an outbox or a listener.
+template <class T>
+std::vector<std::string> ExpectedRefusalsOf() {
+  std::vector<std::string> expected;
+  if constexpr (requires { T::kExpectedRefusals; }) {
+    for (const std::string_view one : T::kExpectedRefusals) expected.emplace_back(one);
+  }
+  return expected;
+}
 
 template <class O, class A, class E>
 concept OutboxHandles = requires(const typename A::State& state, const Recorded<E>& recorded, Outgoing& out) {

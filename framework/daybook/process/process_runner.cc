@@ -205,6 +205,11 @@ void ProcessRunner::Impl::TakeResult(Result result) {
   const auto turn = turns.find(result.turn);
   if (turn == turns.end()) return;
   if (result.status.ok() && result.answer) {
+    auto& answer = std::get<v1::ProcessAnswer>(*result.answer);
+    if (v1::TodoCommand todo;
+        kind.outbox != nullptr && answer.has_refusal() && todo.ParseFromString(turn->second.row.value)) {
+      internal::AddLetter(std::move(*todo.mutable_command()), kind.outbox->code.expected_refusals, answer);
+    }
     return Give(kind, result.side, turn->first, turn->first, turn->second.row.key, *std::move(result.answer));
   }
   if (is_ending) return;

@@ -14,7 +14,7 @@ daybook_module(subscriptions
           internal/catalog.cc internal/cursor.cc internal/filter.cc internal/grpc_events.cc
           internal/http_events.cc internal/hub.cc internal/page_reader.cc internal/scheduler.cc internal/state_cache.cc
           listen.cc listen_settings.cc internal/dispatcher.cc internal/listener.cc internal/listener_letters.cc
-          internal/listener_store.cc internal/subscription_reader.cc internal/conversion.cc
+          internal/listener_stops.cc internal/listener_store.cc internal/subscription_reader.cc internal/conversion.cc
           cloud_event_parser.cc presented_event.cc
           internal/foreign_event.cc internal/listener_marks.cc
           $<TARGET_OBJECTS:daybook_subscriptions_proto> $<TARGET_OBJECTS:daybook_listener_proto>

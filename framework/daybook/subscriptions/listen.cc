@@ -27,6 +27,19 @@ absl::StatusOr<http::Response> ResumeListener(Listener& listener, const http::Re
   return http::Response(http::StatusCode::kOk, http::kJson, "{\"done\":true}\n");
 }
 
+absl::StatusOr<http::Response> SkipInListener(Listener& listener, const http::Request& request) {
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
+                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  for (const char* const name : {"gap", "type", "removed"}) {
+    const std::optional<std::string_view> value = query.Last(name);
+    if (!value) continue;
+    const absl::Status skipped = listener.Skip(absl::StrCat(name, "=", std::string(*value)));
+    if (!skipped.ok()) return app::ForOperators(skipped);
+    return http::Response(http::StatusCode::kOk, http::kJson, "{\"done\":true}\n");
+  }
+  return absl::InvalidArgumentError("Name what to skip. /readyz?verbose gives the request.");
+}
+
 class ListenerExtension final : public app::Extension {
  public:
   ListenerExtension(ListenerPart part, ConnectorFactory factory, SettingsCheck check, RoleDeclaration declare)
@@ -61,6 +74,9 @@ class ListenerExtension final : public app::Extension {
     host.pages().Add(
         http::Method::kPost, absl::StrCat("/listeners/", part_.name, ":resume"),
         app::AdminAction(http::Answering([&listener](const http::Request& r) { return ResumeListener(listener, r); })));
+    host.pages().Add(
+        http::Method::kPost, absl::StrCat("/listeners/", part_.name, ":skip"),
+        app::AdminAction(http::Answering([&listener](const http::Request& r) { return SkipInListener(listener, r); })));
     DAYBOOK_RETURN_IF_ERROR(Annotate(host.pages().status(), "each listener needs its own kName"));
     host.AddDeadLetters(listener.letters());
     host.health().AddNote(note, [&listener] { return listener.problem(); });

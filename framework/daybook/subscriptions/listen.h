@@ -20,6 +20,7 @@
 #include "daybook/app/extension.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/core/aggregate.h"
+#include "daybook/core/outbox.h"
 #include "daybook/core/recorded.h"
 #include "daybook/core/stream_id.h"
 
@@ -123,6 +124,7 @@ struct ListenerPart {
   std::string name;
   std::vector<Handler> handlers;
   std::vector<ForeignHandler> foreign_handlers = {};
+  std::vector<std::string> expected_refusals = {};
 };
 
 // UNREADABLE_EVENT: the data is not JSON, or a declared member has another type.
@@ -168,7 +170,9 @@ ListenerPart ListenerPartOf(const std::variant<Es...>* /*input*/) {
 }
 template <class L>
 ListenerPart ListenerPartOf() {
-  return ListenerPartOf<L>(static_cast<const typename L::Input*>(nullptr));
+  ListenerPart part = ListenerPartOf<L>(static_cast<const typename L::Input*>(nullptr));
+  part.expected_refusals = daybook::internal::ExpectedRefusalsOf<L>();
+  return part;
 }
 
 std::unique_ptr<app::Extension> ListenBySettings(ListenerPart listener);
@@ -193,8 +197,10 @@ std::unique_ptr<app::Extension> ListenTo(ListenerPart listener, Source source);
 //
 // Thread safety: see app::Extension. Invariants:
 //   1. On is pure. It may be called several times for one event, and must return the same commands each time.
-//   2. Each command takes effect once. A rejection is an outcome, and is not retried.
+//   2. Each command takes effect once. A rejection makes its event a dead letter, unless L lists the reason:
+//        static constexpr std::string_view kExpectedRefusals[] = {"NO_MANDATE"};
 //   3. Events of other types are counted and skipped. An event that cannot be handled becomes a dead letter.
+//   4. The listener stops if events are missing, or if one of its inputs may have been renamed.
 template <class L>
 std::unique_ptr<app::Extension> Listen() {
   return internal::ListenBySettings(internal::ListenerPartOf<L>());

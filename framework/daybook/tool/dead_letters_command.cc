@@ -30,9 +30,9 @@ constexpr std::size_t kLettersAtOnce = 10'000;            // in one request
 constexpr char kDeadLettersUsage[] =
     R"(usage: daybook dead-letters ADDRESS [COMMAND ID… | COMMAND --all] [OPTIONS]
 
-Shows the commands, change records and events of read models that a running service could not process, and lets you
-resend or discard each. ADDRESS is the --admin_address of the process that reads them: the command service, the gateway,
-the query service, or a single process that does all of this.
+Shows the commands, change records, events and calls that a running service could not process, and lets you resend or
+discard each. ADDRESS is the --admin_address of the process that reads them: the command service, the gateway, the query
+service, or a single process that does all of this.
 
   daybook dead-letters 127.0.0.1:9092                         list pending dead letters, oldest first
   daybook dead-letters 127.0.0.1:9092 show 3f0c1b9a77e2       show one with its content
@@ -40,7 +40,7 @@ the query service, or a single process that does all of this.
   daybook dead-letters 127.0.0.1:9092 discard 3f0c1b9a77e2    remove it from the list without a retry
 
 Dead letters are resent in list order, regardless of the order of the arguments. One that fails again returns to the
-list. If you discard events of a read model, it never shows them.
+list. A read model's letter holds all parked events of its key. If you discard it, the model lacks them until a rebuild.
 
   --all         resend, discard: all pending dead letters. Later ones are left for the next call
   --overtaken   resend: even if this could undo a later record of the same key
@@ -71,6 +71,9 @@ void PrintEntry(const json::value& letter, std::ostream& out) {
   out << PlainText(letter.at("id")) << "  " << PlainText(letter.at("set_aside_at")) << "  "
       << PlainText(letter.at("record")) << "\n  " << PlainText(letter.at("error")) << ": "
       << PlainText(letter.at("message")) << "\n";
+  if (const json::value* const loss = letter.as_object().if_contains("if_discarded")) {
+    out << "  If it is discarded, " << PlainText(*loss) << "\n";
+  }
 }
 
 absl::Status List(const std::string& address, bool as_json, std::ostream& out) {
@@ -124,9 +127,16 @@ void Move(json::value& from, json::array& to) {
   for (json::value& one : from.as_array()) to.push_back(std::move(one));
 }
 
+struct Chosen {
+  std::vector<std::string> ids;
+  bool has_more = false;                           // all are meant, and more wait than the service lists
+  std::map<std::string, std::string> losses = {};  // of discarding, by id
+};
+
 // command: "resend" or "discard".
 absl::Status DecideAll(const std::string& address, const std::string& command, const Arguments& call,
-                       const std::vector<std::string>& ids, std::ostream& out) {
+                       const Chosen& chosen, std::ostream& out) {
+  const std::vector<std::string>& ids = chosen.ids;
   const std::string target = absl::StrCat("/dead-letters:", command, call.Has("overtaken") ? "?overtaken" : "");
   json::array done;
   json::array left;
@@ -150,6 +160,9 @@ absl::Status DecideAll(const std::string& address, const std::string& command, c
     out << json::serialize(json::object{{"done", std::move(done)}, {"left", std::move(left)}}) << "\n";
   } else {
     PrintLeft(left, out);
+    for (const json::value& id : done) {
+      if (const auto loss = chosen.losses.find(PlainText(id)); loss != chosen.losses.end()) out << loss->second << "\n";
+    }
     out << done.size() << " " << verb << "\n";
   }
   DAYBOOK_RETURN_IF_ERROR(stopped);
@@ -168,23 +181,22 @@ absl::Status NeedsService(const std::string& name) {
                                                   : ""));
 }
 
-struct Chosen {
-  std::vector<std::string> ids;
-  bool has_more = false;  // all are meant, and more wait than the service lists
-};
-
 // Those that are meant, in the order of the list. Behind them those that do not wait, about which the service tells.
 absl::StatusOr<Chosen> Choose(const Arguments& call, const std::string& address) {
   std::vector<std::string> named(call.words().begin() + 2, call.words().end());
-  if (named.size() == 1) return Chosen{std::move(named)};
+  const bool discards = call.words()[1] == "discard";
+  if (named.size() == 1 && !discards) return Chosen{std::move(named)};
   DAYBOOK_ASSIGN_OR_RETURN(const json::object list, ReadList(address));
   std::vector<std::string> ids;
+  std::map<std::string, std::string> losses;
   for (const json::value& letter : list.at("letters").as_array()) {
     std::string id = PlainText(letter.at("id"));
+    const json::value* const loss = letter.as_object().if_contains("if_discarded");
+    if (discards && loss != nullptr) losses[id] = PlainText(*loss);
     if (std::erase(named, id) > 0 || call.Has("all")) ids.push_back(std::move(id));
   }
   ids.insert(ids.end(), named.begin(), named.end());
-  return Chosen{std::move(ids), call.Has("all") && list.at("more").as_bool()};
+  return Chosen{std::move(ids), call.Has("all") && list.at("more").as_bool(), std::move(losses)};
 }
 
 absl::Status RunDeadLetters(const std::vector<std::string>& arguments, std::ostream& out) {
@@ -204,7 +216,7 @@ absl::Status RunDeadLetters(const std::vector<std::string>& arguments, std::ostr
   if (command.empty()) return List(address, call.Has("json"), out);
   if (command == "show") return Show(address, words[2], call, out);
   DAYBOOK_ASSIGN_OR_RETURN(const Chosen chosen, Choose(call, address));
-  DAYBOOK_RETURN_IF_ERROR(DecideAll(address, command, call, chosen.ids, out));
+  DAYBOOK_RETURN_IF_ERROR(DecideAll(address, command, call, chosen, out));
   if (!chosen.has_more) return absl::OkStatus();
   return absl::FailedPreconditionError(
       "more dead letters are pending than the service lists at once: run this command again");

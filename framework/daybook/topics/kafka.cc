@@ -40,7 +40,6 @@ void DeclareKafkaRoles(app::internal::ProcessRoles& roles) {
   roles.DeclareIfSet(kPublisher, "publish_events");
   roles.DeclareIfSet(kConsumer, "consume_commands");
   roles.DeclareIfSet(kTopicTask, "recover_from_topics");
-  roles.DeclareIfSet(kTopicTask, "replay_dead_letters");
   roles.DeclareIfSet(kLogOption, "recover_from_topics");
   roles.DeclareIfSet(kLogOption, "writes_address");
   roles.DeclareIfSet(kWritesListener, "writes_address");

@@ -16,7 +16,7 @@ from tests.repo.docs.pages import EXAMPLE, FRAMEWORK, STRING, Mismatch, escaped,
 PROGRAMS = {"payee": "App", "transfers": "Cluster", "beneficiary": "Capture", "beneficiary-switch": ""}
 # The settings that `transfers` gets from topics::Kafka() instead of the cluster.
 KAFKA_GROUPS = ("Topics", "Events", "Writes")
-KAFKA_SETTINGS = ("cursor_secret_file", "forget_positions", "recover_from_topics", "replay_dead_letters")
+KAFKA_SETTINGS = ("cursor_secret_file", "forget_positions", "recover_from_topics")
 # The framework's names of the settings that the example renames.
 RENAMED = {"bos": "sources", "bos_records": "records", "bos_instance": "instance"}
 

@@ -84,6 +84,7 @@ SHARED_INTERNAL = {
         "app", "subscriptions", "erasure", "postgres", "topics", "capture", "tool",
     },
     "daybook/bus/internal/answered_offsets.h": {"cluster"},
+    "daybook/bus/internal/dead_letter_sender.h": {"topics"},
     "daybook/bus/internal/direct_capture.h": {"topics", "capture"},
     "daybook/bus/internal/erasing_types.h": {"cluster", "process", "subscriptions", "erasure", "app"},
     "daybook/bus/internal/fixed_input.h": {"process", "cluster", "erasure", "topics", "app"},
@@ -103,7 +104,7 @@ SHARED_INTERNAL = {
     "daybook/cluster/internal/relocation.h": {"topics"},
     "daybook/cluster/internal/replica_source.h": {"topics"},
     "daybook/codec/internal/personal_data.h": {
-        "runtime", "projection", "bus", "process", "app", "erasure", "postgres", "testing", "tool",
+        "runtime", "projection", "bus", "process", "app", "subscriptions", "erasure", "postgres", "testing", "tool",
     },
     "daybook/codec/internal/stored_schemas.h": {"app", "tool"},
     "daybook/console/internal/erased_in_files.h": {"app", "tool"},

@@ -6,6 +6,7 @@
 import json
 import os
 import pathlib
+import secrets
 import subprocess
 import sys
 import tempfile
@@ -76,9 +77,9 @@ class DeadLettersTest(unittest.TestCase):
     def count(self, topic):
         return len(records.read(["--bootstrap", self.broker.bootstrap, topic]))
 
-    def send(self, topic):
+    def send(self, topic, value=SECRET):
         interpreter = python.environment("records", records.REQUIREMENTS) / "bin" / "python"
-        subprocess.run([interpreter, "-c", SEND, self.broker.bootstrap, topic, SECRET], check=True, timeout=120)
+        subprocess.run([interpreter, "-c", SEND, self.broker.bootstrap, topic, value], check=True, timeout=120)
 
     def check(self, role, topic, *flags):
         """The process runs, and its first letter is on the way."""
@@ -104,20 +105,28 @@ class DeadLettersTest(unittest.TestCase):
         self.send(COMMANDS)
         self.check("command", COMMANDS)
         self.assertEqual(self.count(COMMANDS), 2)
-        replayed = subprocess.run([self.BINARIES[0], f"--kafka_brokers={self.broker.bootstrap}",
-                                   f"--replay_dead_letters={COMMANDS}"], capture_output=True, text=True, timeout=120,
-                                  check=True)
-        self.assertIn("0 dead letters resent", replayed.stdout)
+        removed = run_program(self.BINARIES[0], f"--replay_dead_letters={COMMANDS}", code=2)
+        self.assertIn("daybook dead-letters ADDRESS resend --all", removed.stderr)
 
     def test_of_the_gateway(self):
         self.send(TABLE)  # a gateway looks for new topics every few minutes only
-        self.start("gateway", "--bos=uk:bos-uk")
-        self.check("gateway", TABLE, "--bos=uk:bos-uk")
+        self.start("gateway", "--bos=uk:bos-uk", "--kafka_connect=none")
+        self.check("gateway", TABLE, "--bos=uk:bos-uk", "--kafka_connect=none")
         self.assertEqual(self.count("bos-uk.replay"), 1)
         self.assertEqual(json.loads(self.process.get("/status")[1])["dead_letter_topics"][f"{TABLE}.dlq"], 0)
-        replayed = run_program(self.BINARIES[0], "--gateway_only", f"--kafka_brokers={self.broker.bootstrap}",
-                               "--bos=uk:bos-uk", f"--replay_dead_letters={TABLE}")
-        self.assertRegex(replayed.stdout, r"^0 dead letters resent, \d+ had already been resent")
+
+    def test_a_letter_that_its_topic_refuses_is_still_kept(self):
+        self.broker.ensure_topics({f"{COMMANDS}.dlq": 1, f"{TABLE}.dlq": 1},
+                                  {"max.message.bytes": "2000", "retention.ms": "-1"})
+        large = secrets.token_hex(5000)
+        self.send(TABLE, large)
+        self.start("command")
+        self.send(COMMANDS, large)
+        self.assertIn(f"The original is {COMMANDS}/0@0", self.daybook("resend", self.wait_for_one(), code=1))
+        self.process.wait("readiness", lambda: self.process.get("/readyz")[0] == 200)
+        self.start("gateway", "--bos=uk:bos-uk", "--kafka_connect=none")
+        self.assertIn(large, self.daybook("show", self.wait_for_one(), "--plain"))
+        self.process.wait("readiness", lambda: self.process.get("/readyz")[0] == 200)
 
 
 if __name__ == "__main__":

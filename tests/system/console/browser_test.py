@@ -179,6 +179,17 @@ class BrowserTest(ConsoleCase):
         self.service.stop()
         self.see("The service does not respond")
 
+    def test_discarding_a_parked_key_names_its_consequence(self):
+        self.start_transfers()
+        self.park_event()
+        loss = "1 parked event of account/gamma.USD is dropped. audit.v1 lacks it until a rebuild."
+        self.open("#/dead-letters")
+        self.press("Discard")
+        self.see(loss)
+        letter = self.get("/dead-letters")["letters"][0]["id"]
+        command = [TOOL, "dead-letters", self.url.split("/")[2], "discard", letter]
+        self.assertIn(loss, subprocess.run(command, capture_output=True, text=True, check=True).stdout)
+
     def test_a_version_is_switched_and_a_program_keeps_its_own_page(self):
         self.start_transfers()
         self.until(lambda: self.model("audit.v1")["lag_events"] == 0)

@@ -43,6 +43,14 @@ def stuck_sagas(node: Node) -> list[str]:
     return re.findall(r"^onboarding/(\S+)/1 +stuck", listed.stdout, re.MULTILINE)
 
 
+def resend_refused_calls(node: Node) -> None:
+    """The operator resends only the outbox's letters, so that any other one still shows as lost work."""
+    response = node.admin("/dead-letters?limit=10000")
+    letters = json.loads(response.body)["letters"] if response.status == 200 else []
+    if ids := [letter["id"] for letter in letters if letter["error"] == "CALL_REFUSED"]:
+        subprocess.run([TOOL, "dead-letters", node.address("admin"), "resend", *ids], capture_output=True, check=False)
+
+
 def await_effects(client: Client) -> list[Any]:
     """Returns the final log."""
     deployment = client.deployment
@@ -50,6 +58,8 @@ def await_effects(client: Client) -> list[Any]:
     open_work: list[tuple[int, str, str]] = []
 
     def unfinished() -> object:
+        for node in deployment.instances if any(symptom == "call_lost" for _, symptom, _ in open_work) else ():
+            resend_refused_calls(node)
         events[:] = client.events(deployment.instances[0])
         stuck = stuck_sagas(deployment.instances[0]) if open_work else []
         open_work[:] = safety.unfinished(client.history, log_of(events), deployment.plan.has("saga"), stuck)

@@ -29,8 +29,10 @@ class Partner(http.server.ThreadingHTTPServer):
             return 200
         if erased := self._history.erased_in(body, now - SESSION_S):  # a call may be in flight during the erasure
             self._report.violate(4, "erased_in_call", f"the call {name} has the address of {erased}")
-        is_refused = name == "charge" and "partner_refuses" in self.faults
-        status = 503 if "partner_down" in self.faults else self._responses.setdefault(key, 422 if is_refused else 200)
+        is_refused = name in ("charge", "mail") and "partner_refuses" in self.faults
+        status = 503 if "partner_down" in self.faults else self._responses.get(key, 422 if is_refused else 200)
+        if status == 200 or (status == 422 and name == "charge"):  # a refused mail can be resent
+            self._responses[key] = status
         self._history.calls.append(Call(name, entry, key, status, now))
         while "partner_hangs" in self.faults and time.monotonic() < now + 2 * SESSION_S:
             time.sleep(0.5)

@@ -13,7 +13,6 @@
 #include "daybook/base/reason.h"
 #include "daybook/capture/gateway_letters.h"
 #include "daybook/capture/gateway_status.h"
-#include "daybook/capture/replay.h"
 #include "daybook/capture/running_missing_rows.h"
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/forwarding_bus.h"
@@ -327,9 +326,13 @@ TEST_F(LiveGatewayTest, DeadLettersAreSentBackOnceAndWhatIsUnderstoodThenIsAppli
   headers.Add("daybook.dead_letter.writer", "an older one");
   Send(*bus_, {.topic = topic + ".dlq", .key = R"({"id":7})", .value = client, .headers = headers.view()});
 
-  const auto report = capture::ReplayDeadLetters(*bus_, beneficiary::Bos(), {"uk", "bos-uk"}, topic, absl::Seconds(30));
-  ASSERT_TRUE(report.ok()) << report.status();
-  EXPECT_EQ(report->sent, 2u);
+  const testing::TemporaryDirectory directory;
+  app::Host host({"test", "", ""});
+  bus::DeadLetterBox& box = **capture::AddGatewayLetters(
+      *bus_, {.database = &beneficiary::Bos(), .data_dir = directory.path(), .sources = {{"uk", "bos-uk"}}}, host);
+  ASSERT_TRUE(Eventually([&] { return box.List().ok() && box.List()->size() == 2; }));
+  const std::vector<std::string> ids = {box.List()->front().id, box.List()->back().id};
+  EXPECT_THAT(box.Resend(ids, bus::IfOvertaken::kRefuse), ::testing::Each(absl::OkStatus()));
   ASSERT_TRUE(Eventually(
       [&] { return ReadCommands(*bus_, "uk").size() == 1 && ReadAll(*bus_, {topic + ".dlq"}).size() == 3; }));
   // What was not understood again is a new letter, with the place where it was first read.
@@ -337,13 +340,10 @@ TEST_F(LiveGatewayTest, DeadLettersAreSentBackOnceAndWhatIsUnderstoodThenIsAppli
   EXPECT_EQ(letters[2].value, "rubbish");
   EXPECT_EQ(letters[2].Header("__connect.errors.topic"), topic);
   EXPECT_EQ(letters[2].Header("__connect.errors.offset"), "0");
-  const auto again = capture::ReplayDeadLetters(*bus_, beneficiary::Bos(), {"uk", "bos-uk"}, topic, absl::Seconds(30));
-  ASSERT_TRUE(again.ok()) << again.status();
-  EXPECT_EQ(again->sent, 1u);
-  EXPECT_EQ(again->sent_before, 2u);
-  EXPECT_TRUE(absl::IsNotFound(
-      capture::ReplayDeadLetters(*bus_, beneficiary::Bos(), {"uk", "bos-uk"}, "bos-uk.public.other", absl::Seconds(30))
-          .status()));
+  for (const absl::Status& again : box.Resend(ids, bus::IfOvertaken::kRefuse)) {
+    EXPECT_THAT(std::string(again.message()), HasSubstr("already resent"));
+  }
+  host.Stop();
 }
 
 TEST_F(LiveGatewayTest, AnOperatorDecidesAboutEachDeadLetterOnce) {
@@ -366,15 +366,11 @@ TEST_F(LiveGatewayTest, AnOperatorDecidesAboutEachDeadLetterOnce) {
   };
   ASSERT_TRUE(Eventually(another_waits));
   first = letters.List()->front().id;
-  ASSERT_EQ(letters.SendBack(first, bus::IfOvertaken::kRefuse), absl::OkStatus());
+  ASSERT_EQ(letters.Resend({first}, bus::IfOvertaken::kRefuse).front(), absl::OkStatus());
   ASSERT_TRUE(Eventually(another_waits)) << "it is not understood again, and nothing sends it back by itself";
-  ASSERT_EQ(letters.Discard(letters.List()->front().id), absl::OkStatus());
+  ASSERT_EQ(letters.Discard({letters.List()->front().id}).front(), absl::OkStatus());
   EXPECT_EQ(letters.Counts().at(topic + ".dlq"), 0u);
   EXPECT_EQ(ReadAll(*bus_, {topic + ".dlq"}).size(), 2u);
-  const auto all = capture::ReplayDeadLetters(*bus_, beneficiary::Bos(), {"uk", "bos-uk"}, topic, absl::Seconds(30));
-  ASSERT_TRUE(all.ok()) << all.status();
-  EXPECT_EQ(all->sent, 0u);
-  EXPECT_EQ(all->discarded, 1u);
   host.Stop();
 }
 

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/bus/dead_letter.h"
+#include "daybook/bus/dead_letter_mark.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/testing/forwarding_bus.h"
 
@@ -118,10 +119,22 @@ class DeadLetterReplayTest : public ::testing::Test {
     return *std::move(batch);
   }
   std::string Replay() { return Replay(*bus_); }
-  static std::string Replay(Bus& bus) {
-    const absl::StatusOr<ReplayReport> report = ReplayDeadLetters(bus, kTopic, kLimit);
-    if (!report.ok()) return report.status().ToString();
-    return absl::StrCat(report->sent, " sent, ", report->overtaken, " overtaken, ", report->without_key,
+  // Resends all letters.
+  std::string Replay(Bus& bus) {
+    LettersToSend letters = {.topic = kTopic};
+    const RecordBatch all = Read(DeadLetterTopic(kTopic));
+    for (const Record& letter : all.records()) {
+      letters.letters.try_emplace(LetterIdOf(letter), RecordPlace{{DeadLetterTopic(kTopic), {}}, letter.offset});
+    }
+    const auto results = SendLettersBack(bus, letters, kLimit);
+    if (!results.ok()) return results.status().ToString();
+    int sent = 0;
+    int without_key = 0;
+    for (const auto& [id, result] : *results) {
+      sent += result.ok() ? 1 : 0;
+      without_key += result.ToString().find("no key") != std::string::npos ? 1 : 0;
+    }
+    return absl::StrCat(sent, " sent, ", std::ssize(*results) - sent - without_key, " overtaken, ", without_key,
                         " without key");
   }
 
@@ -188,7 +201,8 @@ TEST_F(DeadLetterReplayTest, ACommandThatWasSetAsideTwiceIsSentBackOnce) {
   HeaderList headers;
   Send(MakeDeadLetter(all.records().back(), {"test", "TASK_PUT", absl::InternalError("after a restart")},
                       DeadLetterTopic(kTopic), headers));
-  EXPECT_EQ(Replay(), "1 sent, 1 overtaken, 0 without key");
+  EXPECT_EQ(Replay(), "1 sent, 0 overtaken, 0 without key");
+  EXPECT_EQ(Read(kTopic).size(), 2u);
 }
 
 TEST_F(DeadLetterReplayTest, CommandsOfOneKeyComeBackInTheirOrder) {
@@ -222,10 +236,6 @@ TEST_F(DeadLetterReplayTest, AnOlderCommandDoesNotUndoALaterOneOnATopicMadeAnew)
 TEST_F(DeadLetterReplayTest, ALetterWithoutAKeyStaysWhereItIs) {
   SendToBeSetAside(std::nullopt, "rubbish");
   EXPECT_EQ(Replay(), "0 sent, 0 overtaken, 1 without key");
-}
-
-TEST_F(DeadLetterReplayTest, ATopicWithoutDeadLettersIsNotFound) {
-  EXPECT_TRUE(absl::IsNotFound(ReplayDeadLetters(*bus_, "unknown", kLimit).status()));
 }
 
 }  // namespace

@@ -174,20 +174,17 @@ TEST_F(DeadLetterTopicsTest, EachIsHandledOnceAlsoAfterARestart) {
   Send({.topic = kTopic, .key = "b", .value = "2"});
   SetLastAside();
   const std::vector<std::string> ids = Ids(2);
-  ASSERT_EQ(letters_->SendBack(ids[0], IfOvertaken::kRefuse), absl::OkStatus());
-  ASSERT_EQ(letters_->Discard(ids[1]), absl::OkStatus());
+  ASSERT_EQ(letters_->Resend({ids[0]}, IfOvertaken::kRefuse).front(), absl::OkStatus());
+  ASSERT_EQ(letters_->Discard({ids[1]}).front(), absl::OkStatus());
   EXPECT_EQ(Read(kTopic).size(), 3u);
   EXPECT_EQ(Read(kTopic).records().back().key, "a");
   for (int round = 0; round < 2; ++round) {
     EXPECT_TRUE(letters_->List()->empty());
-    const absl::Status again = letters_->SendBack(ids[0], IfOvertaken::kSendAnyway);
+    const absl::Status again = letters_->Resend({ids[0]}, IfOvertaken::kSendAnyway).front();
     EXPECT_TRUE(absl::IsFailedPrecondition(again)) << again;
-    EXPECT_THAT(std::string(letters_->Discard(ids[1]).message()), HasSubstr("was already discarded"));
+    EXPECT_THAT(std::string(letters_->Discard({ids[1]}).front().message()), HasSubstr("was already discarded"));
     Restart();
   }
-  const auto replayed = ReplayDeadLetters(*bus_, kTopic, kLimit);
-  ASSERT_TRUE(replayed.ok()) << replayed.status();
-  EXPECT_EQ(replayed->sent, 0u) << "a discarded letter stays discarded";
   EXPECT_EQ(Read(kTopic).size(), 3u);
 }
 
@@ -195,14 +192,14 @@ TEST_F(DeadLetterTopicsTest, NothingIsSentBackBeforeItIsKnownWhatWas) {
   Send({.topic = kTopic, .key = "k", .value = "v"});
   SetLastAside();
   const std::string id = Ids(1).front();
-  ASSERT_EQ(letters_->SendBack(id, IfOvertaken::kRefuse), absl::OkStatus());
+  ASSERT_EQ(letters_->Resend({id}, IfOvertaken::kRefuse).front(), absl::OkStatus());
   HaltingBus halting(*bus_);
   const auto restarted = DeadLetterTopics::Start({.name = "test", .topics = {kTopic}}, halting);
   ASSERT_TRUE(restarted.ok()) << restarted.status();
   DeadLetterTopics& letters = **restarted;
   halting.halted.WaitForNotification();
-  EXPECT_TRUE(absl::IsUnavailable(letters.SendBack(id, IfOvertaken::kSendAnyway)));
-  EXPECT_TRUE(absl::IsUnavailable(letters.Discard(id)));
+  EXPECT_TRUE(absl::IsUnavailable(letters.Resend({id}, IfOvertaken::kSendAnyway).front()));
+  EXPECT_TRUE(absl::IsUnavailable(letters.Discard({id}).front()));
   halting.go_on.Notify();
   ASSERT_TRUE(Eventually([&] { return letters.List().ok(); }));
   EXPECT_TRUE(letters.List()->empty());
@@ -213,12 +210,12 @@ TEST_F(DeadLetterTopicsTest, WhatFailsAgainIsANewLetterThatWaitsForPeople) {
   Send({.topic = kTopic, .key = "k", .value = "v"});
   SetLastAside();
   const std::string first = Ids(1).front();
-  ASSERT_EQ(letters_->SendBack(first, IfOvertaken::kRefuse), absl::OkStatus());
+  ASSERT_EQ(letters_->Resend({first}, IfOvertaken::kRefuse).front(), absl::OkStatus());
   SetLastAside();
   const std::string second = Ids(1).front();
   EXPECT_NE(second, first);
   EXPECT_EQ(Read(kTopic).size(), 2u);
-  EXPECT_EQ(letters_->SendBack(second, IfOvertaken::kRefuse), absl::OkStatus());
+  EXPECT_EQ(letters_->Resend({second}, IfOvertaken::kRefuse).front(), absl::OkStatus());
 }
 
 TEST_F(DeadLetterTopicsTest, AnOlderCommandDoesNotUndoALaterOneUnlessItIsAskedFor) {
@@ -226,9 +223,9 @@ TEST_F(DeadLetterTopicsTest, AnOlderCommandDoesNotUndoALaterOneUnlessItIsAskedFo
   SetLastAside();
   Send({.topic = kTopic, .key = "k", .value = "new"});
   const std::string id = Ids(1).front();
-  EXPECT_THAT(std::string(letters_->SendBack(id, IfOvertaken::kRefuse).message()), HasSubstr("a later record"));
+  EXPECT_THAT(std::string(letters_->Resend({id}, IfOvertaken::kRefuse).front().message()), HasSubstr("a later record"));
   EXPECT_EQ(Read(kTopic).size(), 2u);
-  EXPECT_EQ(letters_->SendBack(id, IfOvertaken::kSendAnyway), absl::OkStatus());
+  EXPECT_EQ(letters_->Resend({id}, IfOvertaken::kSendAnyway).front(), absl::OkStatus());
   EXPECT_EQ(Read(kTopic).records().back().value, "old");
 }
 
@@ -238,13 +235,14 @@ TEST_F(DeadLetterTopicsTest, CommandsOfOneKeyGoBackInTheirOrderAndNotAgainstIt) 
     SetLastAside();
   }
   const std::vector<std::string> ids = Ids(3);
-  EXPECT_EQ(letters_->SendBack(ids[0], IfOvertaken::kRefuse), absl::OkStatus());
-  EXPECT_EQ(letters_->SendBack(ids[2], IfOvertaken::kRefuse), absl::OkStatus());
-  EXPECT_THAT(std::string(letters_->SendBack(ids[1], IfOvertaken::kRefuse).message()), HasSubstr("a later record"));
+  EXPECT_EQ(letters_->Resend({ids[0]}, IfOvertaken::kRefuse).front(), absl::OkStatus());
+  EXPECT_EQ(letters_->Resend({ids[2]}, IfOvertaken::kRefuse).front(), absl::OkStatus());
+  EXPECT_THAT(std::string(letters_->Resend({ids[1]}, IfOvertaken::kRefuse).front().message()),
+              HasSubstr("a later record"));
   SetLastAside();  // the third fails again, so it has changed nothing
   Ids(2);
-  EXPECT_EQ(letters_->SendBack(ids[1], IfOvertaken::kRefuse), absl::OkStatus());
-  EXPECT_EQ(letters_->SendBack(Ids(1).front(), IfOvertaken::kRefuse), absl::OkStatus());
+  EXPECT_EQ(letters_->Resend({ids[1]}, IfOvertaken::kRefuse).front(), absl::OkStatus());
+  EXPECT_EQ(letters_->Resend({Ids(1).front()}, IfOvertaken::kRefuse).front(), absl::OkStatus());
   std::vector<std::string> sent;
   const RecordBatch all = Read(kTopic);
   for (const Record& record : all.records().subspan(3)) sent.emplace_back(*record.value);
@@ -255,8 +253,8 @@ TEST_F(DeadLetterTopicsTest, ACommandWithoutAKeyGoesBackOnlyIfItIsAskedFor) {
   Send({.topic = kTopic, .value = "x"});
   SetLastAside();
   const std::string id = Ids(1).front();
-  EXPECT_THAT(std::string(letters_->SendBack(id, IfOvertaken::kRefuse).message()), HasSubstr("no key"));
-  EXPECT_EQ(letters_->SendBack(id, IfOvertaken::kSendAnyway), absl::OkStatus());
+  EXPECT_THAT(std::string(letters_->Resend({id}, IfOvertaken::kRefuse).front().message()), HasSubstr("no key"));
+  EXPECT_EQ(letters_->Resend({id}, IfOvertaken::kSendAnyway).front(), absl::OkStatus());
 }
 
 TEST_F(DeadLetterTopicsTest, OnlyLettersAreCountedNotTheEndsOfTransactions) {
@@ -282,7 +280,7 @@ TEST_F(DeadLetterTopicsTest, MoreLettersThanItKeepsFollowWhenSomeAreHandled) {
     ASSERT_TRUE(Eventually([&] { return !letters_->List()->empty(); })) << sent;
     const auto listed = letters_->List();
     EXPECT_LE(listed->size(), kKept);
-    ASSERT_EQ(letters_->SendBack(listed->front().id, IfOvertaken::kRefuse), absl::OkStatus());
+    ASSERT_EQ(letters_->Resend({listed->front().id}, IfOvertaken::kRefuse).front(), absl::OkStatus());
     ++sent;
   }
   ASSERT_TRUE(Eventually([&] { return !letters_->HasMore(); }));
@@ -307,7 +305,7 @@ TEST_F(DeadLetterTopicsTest, ManyLettersAreSentBackWithoutReadingTheTopicForEach
   ASSERT_TRUE(started.ok()) << started.status();
   ASSERT_TRUE(Eventually([&] { return (*started)->List().ok(); }));
   const std::size_t before = counting.records;
-  const std::vector<absl::Status> results = (*started)->SendAllBack(ids, IfOvertaken::kRefuse);
+  const std::vector<absl::Status> results = (*started)->Resend(ids, IfOvertaken::kRefuse);
   EXPECT_EQ(std::count(results.begin(), results.end(), absl::OkStatus()), 90);
   EXPECT_LE(counting.records - before, 1000u) << "the topic has 101 records, and as many letters";
   std::vector<std::string> sent;
@@ -323,14 +321,15 @@ TEST_F(DeadLetterTopicsTest, ALetterThatWasSentBackBeforeACrashIsNotSentAgain) {
   const RecordPlace place{{DeadLetterTopic(kTopic), BusPartition(0)}, Offset(0)};
   const auto sent = SendLettersBack(*bus_, {.topic = kTopic, .letters = {{id, place}}}, kLimit);
   ASSERT_TRUE(sent.ok() && sent->at(id).ok()) << sent.status();
-  EXPECT_THAT(std::string(letters_->SendBack(id, IfOvertaken::kRefuse).message()), HasSubstr("was already resent"));
+  EXPECT_THAT(std::string(letters_->Resend({id}, IfOvertaken::kRefuse).front().message()),
+              HasSubstr("was already resent"));
   EXPECT_TRUE(letters_->List()->empty());
   EXPECT_EQ(Read(kTopic).size(), 2u);
 }
 
 TEST_F(DeadLetterTopicsTest, AnUnknownLetterIsNotFound) {
   EXPECT_TRUE(absl::IsNotFound(letters_->Read("000000000000").status()));
-  EXPECT_TRUE(absl::IsNotFound(letters_->Discard("000000000000")));
+  EXPECT_TRUE(absl::IsNotFound(letters_->Discard({"000000000000"}).front()));
 }
 
 }  // namespace

@@ -13,7 +13,7 @@
 #include "absl/synchronization/notification.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/dead_letter.h"
-#include "daybook/bus/dead_letter_writer.h"
+#include "daybook/bus/internal/dead_letter_sender.h"
 #include "daybook/bus/tests/topic_log.h"
 #include "daybook/projection/projector.h"
 #include "daybook/projection/tests/account_log.h"
@@ -322,10 +322,10 @@ TEST_F(TopicEventSourceTest, ARecordThatIsNoEventIsSetAsideOnceAndTheRestGoesOn)
   Publish();
   intrude();
   for (int run = 0; run < 2; ++run) {  // the second one meets them again, and their letters
-    const auto writer = *DeadLetterWriter::Start({.name = "reader", .topics = {kAccounts}}, *bus_);
+    internal::DeadLetterSender sender({.name = "reader", .topics = {kAccounts}}, *bus_);
     TopicEventSource source(
         *bus_, {.topics = {kAccounts, kTaggings},
-                .on_foreign = [&](const Record& record, const absl::Status& why) { writer->Write(record, why); }});
+                .on_foreign = [&](const Record& record, const absl::Status& why) { sender.SendOnce(record, why); }});
     const auto models = store::NewMemoryKeyValue();
     ProjectionRunner runner(source, *models, {});
     ASSERT_TRUE((runner.Add<Tally, Account>()).ok());
@@ -336,8 +336,7 @@ TEST_F(TopicEventSourceTest, ARecordThatIsNoEventIsSetAsideOnceAndTheRestGoesOn)
     EXPECT_EQ(projection::RowOf(*models, "tally.v1", "sum"), "2");
     EXPECT_TRUE(Eventually([&] { return source.foreign() == 3; }));
     EXPECT_TRUE(Eventually([&] {
-      const DeadLetterWriterStats stats = writer->stats();
-      return run == 0 ? stats.written == 3 : stats.there_before == 3;
+      return sender.state().waiting == 0 && ReadTail(*bus_, {letters, BusPartition(0)}, 9, kLimit)->size() >= 3;
     }));
     EXPECT_TRUE(runner.Readiness().ok()) << runner.Readiness();
   }

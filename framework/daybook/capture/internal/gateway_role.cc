@@ -1,15 +1,12 @@
 #include "daybook/capture/internal/gateway_role.h"
 
-#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <memory>
-#include <ostream>
 #include <system_error>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/app/admin_protection.h"
@@ -20,7 +17,6 @@
 #include "daybook/base/status.h"
 #include "daybook/capture/gateway_status.h"
 #include "daybook/capture/live_part.h"
-#include "daybook/capture/replay.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/topics/kafka_settings.h"
@@ -40,7 +36,6 @@ DAYBOOK_FLAG(int, command_partitions, "Gateway", 1,
 namespace daybook::capture::internal {
 namespace {
 
-constexpr absl::Duration kReplayTimeout = absl::Minutes(10);
 constexpr char kRowsFolderPrefix[] = "gateway-";
 
 absl::Status CheckGatewayOptions(const LiveGatewayOptions& live) {
@@ -67,23 +62,6 @@ absl::Status CheckGatewayOptions(const LiveGatewayOptions& live) {
 
 bool HoldsService(const std::string& data_dir) {
   return app::PartitionsIn(data_dir) > 0 || app::HasLog({.path = data_dir}, store::internal::kReadModelsFolder);
-}
-
-absl::Status Replay(const GatewayRole& role, std::ostream& out) {
-  const std::string& topic = role.replay_dead_letters;
-  const std::vector<Source>& sources = role.live.sources;
-  const auto source =
-      std::ranges::find_if(sources, [&](const Source& one) { return absl::StartsWith(topic, one.prefix + "."); });
-  if (source == sources.end()) {
-    return absl::NotFoundError(absl::StrCat(topic, " does not belong to any of --", SettingName("sources")));
-  }
-  DAYBOOK_ASSIGN_OR_RETURN(const auto bus, bus::OpenKafkaBus(role.kafka));
-  DAYBOOK_ASSIGN_OR_RETURN(const ReplayReport report,
-                           ReplayDeadLetters(*bus, *role.live.database, *source, topic, kReplayTimeout));
-  out << report.sent << " dead letters resent, " << report.sent_before << " had already been resent";
-  if (report.discarded > 0) out << ", " << report.discarded << " were discarded";
-  out << '\n';
-  return absl::OkStatus();
 }
 
 // `refusal` is set if the brokers refuse the settings for the group, which ends the process.
@@ -135,7 +113,7 @@ void DeclareGatewayRole(app::Settings& settings) {
   if (settings.continuous_backup) settings.roles.Declare(kLogOption, "continuous_backup");
 }
 
-absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live, const app::Settings& settings) {
+absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live) {
   const std::string name = live.database->service + "-gateway";
   live.group = FlagValue(FLAGS_group);
   if (live.group.empty()) live.group = name;
@@ -147,15 +125,13 @@ absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live, const app::
   if (role.kafka.brokers.empty()) return absl::InvalidArgumentError("--gateway_only needs --kafka_brokers");
   DAYBOOK_RETURN_IF_ERROR(CheckGatewayOptions(live));
   role.live = std::move(live);
-  // These two settings exist only if the app has the extensions Sweep and Kafka.
+  // The setting exists only if the app has the extension Sweep.
   DAYBOOK_ASSIGN_OR_RETURN(role.sweep_interval,
                            erasure::internal::ParseSweepInterval(SettingText("erasure_sweep").value_or("never")));
-  role.replay_dead_letters = settings.roles.ValueOf(app::internal::ProcessRole::kTopicTask);
   return role;
 }
 
-absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings, std::ostream& out) {
-  if (!role.replay_dead_letters.empty()) return Replay(role, out);
+absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings) {
   if (HoldsService(settings.data_dir)) {
     return absl::FailedPreconditionError(
         settings.data_dir +

@@ -1,7 +1,6 @@
 #ifndef DAYBOOK_CAPTURE_INTERNAL_GATEWAY_ROLE_H_
 #define DAYBOOK_CAPTURE_INTERNAL_GATEWAY_ROLE_H_
 
-#include <ostream>
 #include <string>
 
 #include "absl/status/status.h"
@@ -20,17 +19,16 @@ struct GatewayRole {
   bus::KafkaOptions kafka;
   LiveGatewayOptions live;
   absl::Duration sweep_interval;
-  std::string replay_dead_letters;  // a captured topic, whose dead letters are resent instead of serving
 };
 
 void DeclareGatewayRole(app::Settings& settings);
 
 // Completes `live` with the role's own settings. kInvalidArgument names a wrong one.
-absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live, const app::Settings& settings);
+absl::StatusOr<GatewayRole> ReadGatewayRole(LiveGatewayOptions live);
 
-// Serves until a signal ends the process, or resends the dead letters and prints the result.
+// Serves until a signal ends the process.
 // kFailedPrecondition: the directory belongs to another role.
-absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings, std::ostream& out);
+absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Settings& settings);
 
 // Refuses a gateway's directory for any other role. A service that captured there would move the gateway's positions
 // past changes that never reach the command topics.

@@ -61,10 +61,10 @@ TEST_F(DeadLetterFilesTest, AChangeIsSentBackOnceAlsoAfterARestart) {
   EXPECT_EQ(entry.message, "no JSON");
   EXPECT_EQ(letters_->Counts(), (std::map<std::string, std::uint64_t>{{"dead-letters/bos-uk.ndjson", 1}}));
   EXPECT_EQ(letters_->Read(entry.id)->value, "\xff");
-  EXPECT_EQ(letters_->SendBack(entry.id, bus::IfOvertaken::kRefuse), absl::OkStatus());
+  EXPECT_EQ(letters_->Resend({entry.id}, bus::IfOvertaken::kRefuse).front(), absl::OkStatus());
   for (int round = 0; round < 2; ++round) {
     EXPECT_TRUE(letters_->List()->empty());
-    EXPECT_TRUE(absl::IsFailedPrecondition(letters_->SendBack(entry.id, bus::IfOvertaken::kRefuse)));
+    EXPECT_TRUE(absl::IsFailedPrecondition(letters_->Resend({entry.id}, bus::IfOvertaken::kRefuse).front()));
     Restart();
   }
   EXPECT_EQ(sent_, std::vector<std::string>{"k of bos-uk.public.core_bank/1@7"});
@@ -73,9 +73,9 @@ TEST_F(DeadLetterFilesTest, AChangeIsSentBackOnceAlsoAfterARestart) {
 TEST_F(DeadLetterFilesTest, AnAggregateIsDiscardedButNotSentBack) {
   Append(kAggregate, 1);
   const std::string id = letters_->List()->front().id;
-  EXPECT_THAT(std::string(letters_->SendBack(id, bus::IfOvertaken::kRefuse).message()), HasSubstr("discard"));
+  EXPECT_THAT(std::string(letters_->Resend({id}, bus::IfOvertaken::kRefuse).front().message()), HasSubstr("discard"));
   EXPECT_EQ(letters_->List()->size(), 1u);
-  EXPECT_EQ(letters_->Discard(id), absl::OkStatus());
+  EXPECT_EQ(letters_->Discard({id}).front(), absl::OkStatus());
   Restart();
   EXPECT_TRUE(letters_->List()->empty());
 }

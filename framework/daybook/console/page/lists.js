@@ -2,16 +2,19 @@
 
 const letterPath = (id) => `dead-letters/${encodeURIComponent(id)}`;
 
-function letterActions(id) {
+function letterActions({id, if_discarded}) {
   return [action("Resend", `${letterPath(id)}:resend`, `Resend the dead letter ${id}?`),
-          action("Discard", `${letterPath(id)}:discard`, `Discard the dead letter ${id}? It will never take effect.`)];
+          action("Discard", `${letterPath(id)}:discard`,
+                 `Discard the dead letter ${id}? ${if_discarded ?? "It will never take effect."}`)];
 }
 
 async function letterCard({id, plain}) {
-  const {key, headers, value, message} = await get(letterPath(id) + (plain ? "/plain" : ""));
-  return card(`Dead letter ${id}`, h("p", message), !plain && note("Letters and digits are masked."),
+  const {key, headers, value, message, record, if_discarded} = await get(letterPath(id) + (plain ? "/plain" : ""));
+  return card(`Dead letter ${id}`, h("p", record), h("p", message),
+    if_discarded && note(`This shows only the first command's events. If it is discarded, ${if_discarded}`),
+    !plain && note("Letters and digits are masked."),
     json({key, headers, value}),
-    h("div.row", letterActions(id),
+    h("div.row", letterActions({id, if_discarded}),
       action("Resend out of order", `${letterPath(id)}:resend?overtaken`,
              `Resend ${id}, even if it undoes a later command for the same aggregate?`),
       maySeeData() && link(plain ? "Mask the values" : "Show the values", "dead-letters", {id, plain: !plain && 1})));
@@ -23,7 +26,7 @@ async function deadLettersView(parameters) {
   const rows = letters.map((letter) => [
     link(letter.id, "dead-letters", {id: letter.id, after}, letter.id === id), time(letter.set_aside_at),
     letter.kept_in,
-    [h("b", letter.error), h("p", letter.message)], h("div.row", letterActions(letter.id)),
+    [h("b", letter.error), h("p", letter.message)], h("div.row", letterActions(letter)),
   ]);
   const ifGone = (error) => error.status === 404 ? empty(`The dead letter ${id} is not pending.`) : failure(error);
   return [

@@ -9,6 +9,9 @@
 #include <variant>
 
 #include "daybook/erasure/tests/patients.h"
+#include "daybook/subscriptions/listen.h"
+#include "daybook/subscriptions/serve.h"
+#include "daybook/testing/tests/reserved_address.h"
 
 namespace daybook::erasure {
 namespace {
@@ -52,6 +55,68 @@ TEST_F(OutboxSweepTest, PendingWorkWithErasedValuesIsDroppedAndSwept) {
     return is_told && status.calls + status.deadlines == 0;
   }));
   SweepNow();
+  Stop();
+  EXPECT_THAT(Traces(), ::testing::IsEmpty());
+}
+
+TEST_F(OutboxSweepTest, AnErasureDropsTheDeadLettersWithPersonalValuesAndKeepsTheOthers) {
+  App app = PatientApp();
+  Start(std::move(app.Outbox<Letters, Patient>()));
+  engine().processes().AnswerCalls<pb::Letter, pb::Letter>(
+      "post", {}, [](const auto& /*call*/, const pb::Letter& letter, auto done) {
+        done(process::CallRefusedError("unknown: " + letter.name()));
+      });
+  const auto has_letters = [this](int count) {
+    const std::string text = "\"outbox/letters\":" + std::to_string(count);
+    return testing::Eventually([&] { return Admin("GET", "/dead-letters").body.find(text) != std::string::npos; });
+  };
+  EXPECT_TRUE(Admit("7", kName));
+  ASSERT_TRUE(has_letters(1));
+  const auto first_id = [this] {
+    const std::string list = Admin("GET", "/dead-letters").body;
+    return list.substr(list.find("\"id\":") + 6, 12);
+  };
+  const std::string personal = first_id();
+  Forget("7");  // its own call has no name
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  ASSERT_TRUE(has_letters(1));
+  const std::string other = first_id();
+  EXPECT_NE(other, personal);
+  EXPECT_TRUE(Admit("7", ""));
+  Forget("7");
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
+  EXPECT_EQ(Admin("GET", "/dead-letters/" + other).status, 200);
+  Stop();
+  EXPECT_THAT(Traces(), ::testing::IsEmpty());
+}
+
+// It listens to its own service, which rejects a second patient with the same name.
+struct Twins {
+  static constexpr std::string_view kName = "twins";
+  using Input = std::variant<pb::Admitted, pb::Forgotten>;
+
+  static void On(const Recorded<pb::Admitted>& admitted, subscriptions::Commands& out) {
+    pb::Admit admit;
+    admit.set_name(admitted.event.name());
+    out.Send<Patient>("twin", admit);
+  }
+  static void On(const Recorded<pb::Forgotten>& /*forgotten*/, subscriptions::Commands& /*out*/) {}
+};
+
+TEST_F(OutboxSweepTest, AnErasureAtTheSourceDropsAListenersDeadLetter) {
+  settings().edges.grpc_address = testing::ReserveAddress();
+  App app = PatientApp();
+  app.With(subscriptions::Serve()).With(subscriptions::Listen<Twins>({{settings().edges.grpc_address}}));
+  Start(std::move(app));
+  const auto lists = [this](const std::string& text) {
+    return testing::Eventually([&] { return Admin("GET", "/dead-letters").body.find(text) != std::string::npos; });
+  };
+  EXPECT_TRUE(Admit("7", kName));
+  EXPECT_TRUE(Admit("8", "another"));
+  ASSERT_TRUE(lists(R"("listener/twins":2)"));
+  Forget("7");
+  EXPECT_TRUE(lists(R"("listener/twins":1)"));
+  EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
   Stop();
   EXPECT_THAT(Traces(), ::testing::IsEmpty());
 }

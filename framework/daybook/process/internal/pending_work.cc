@@ -59,18 +59,21 @@ struct WorkFold {
     v1::OutboxState written;
     if (kind == InstanceKind::kOutbox) DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(step.state(), written));
     for (const v1::OutboxTimer& timer : written.timers()) deadlines[timer.name()] = timer.command();
+    for (const std::string& id : written.ended_letters()) letters.erase(id);
+    for (const v1::OutboxLetter& letter : written.letters()) letters[letter.id()] = letter;
     return absl::OkStatus();
   }
 
   std::map<std::string, v1::SentCommand> commands;   // by id
   std::map<std::string, v1::SentCall> calls;         // by id
   std::map<std::string, v1::SentCommand> deadlines;  // by name; only a timer has a command
+  std::map<std::string, v1::OutboxLetter> letters;   // by id
 };
 
 }  // namespace
 
 absl::Status VisitWork(const projection::ReadModel& list, WorkKind kind, WorkVisitor visit) {
-  constexpr std::array kPrefixes = {kInputs, kCommands, kCalls, kDeadlines};
+  constexpr std::array kPrefixes = {kInputs, kCommands, kCalls, kDeadlines, kLetters};
   return VisitTodoRows(list.ScanPrefix(kPrefixes[static_cast<std::size_t>(kind)]), visit, AnyRow);
 }
 
@@ -96,6 +99,16 @@ absl::Status VisitRetryingSagas(const projection::ReadModel& list, WorkVisitor v
     DAYBOOK_ASSIGN_OR_RETURN(const auto mark, list.Get(row));
     return !mark.has_value();
   });
+}
+
+absl::StatusOr<std::vector<v1::TodoLetter>> ListLetters(const projection::ReadModel& list, std::size_t count_max) {
+  std::vector<v1::TodoLetter> letters;
+  for (const auto rows = list.ScanPrefix(kLetters); letters.size() < count_max;) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool has_row, rows->Next());
+    if (!has_row) break;
+    DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(rows->value(), letters.emplace_back()));
+  }
+  return letters;
 }
 
 absl::StatusOr<bool> HasInput(const projection::ReadModel& list, const LogPlace& place) {
@@ -134,9 +147,10 @@ absl::Status CheckOutboxHasPassed(store::EventStore& log, std::string_view outbo
 }
 
 std::string OwnStateOf(const v1::ProcessState& process) {
-  if (process.timers().empty()) return process.state();
+  if (process.timers().empty() && process.letters().empty()) return process.state();
   v1::OutboxState state;
   *state.mutable_timers() = process.timers();
+  *state.mutable_letters() = process.letters();
   return state.SerializeAsString();
 }
 
@@ -158,6 +172,10 @@ absl::StatusOr<InstanceWork> ReadInstanceWork(store::EventStore& log, const Stre
     if (!command.type().empty()) work.commands.push_back(std::move(command));
   }
   for (auto& [id, call] : fold.calls) work.calls.push_back(std::move(call));
+  for (const auto& [id, letter] : fold.letters) {
+    if (letter.has_call()) work.calls.push_back(letter.call());
+    if (letter.has_command()) work.commands.push_back(letter.command());
+  }
   return work;
 }
 

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_PROCESS_INTERNAL_PENDING_WORK_H_
 #define DAYBOOK_PROCESS_INTERNAL_PENDING_WORK_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -21,7 +22,7 @@
 // behind the log. Thread safety: free functions.
 namespace daybook::process::internal {
 
-enum class WorkKind : std::uint8_t { kInput, kCommand, kCall, kDeadline };
+enum class WorkKind : std::uint8_t { kInput, kCommand, kCall, kDeadline, kLetter };
 
 struct ListedWork {
   std::string process_key;
@@ -41,6 +42,9 @@ absl::Status VisitBackoffs(const projection::ReadModel& list, Timestamp latest, 
 // Visits each saga once that is stuck, or waits for its next attempt. `list` must be a snapshot.
 absl::Status VisitRetryingSagas(const projection::ReadModel& list, WorkVisitor visit);
 
+// Returns an outbox's dead letters, in no useful order.
+absl::StatusOr<std::vector<v1::TodoLetter>> ListLetters(const projection::ReadModel& list, std::size_t count_max);
+
 // Returns whether the event at this place waits to be handled.
 absl::StatusOr<bool> HasInput(const projection::ReadModel& list, const LogPlace& place);
 // Lowers each stream's entry to its first revision that waits to be handled.
@@ -52,7 +56,7 @@ absl::Status CheckOutboxHasPassed(store::EventStore& log, std::string_view outbo
 // Returns the instance's own state, serialized. That of an outbox is an OutboxState.
 std::string OwnStateOf(const v1::ProcessState& process);
 
-// The pending work of one instance, with its payloads.
+// The pending work of one instance, with its payloads. It includes an outbox's dead letters.
 struct InstanceWork {
   std::vector<v1::SentCommand> commands;  // with those of timers
   std::vector<v1::SentCall> calls;

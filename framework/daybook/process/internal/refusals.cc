@@ -1,5 +1,6 @@
 #include "daybook/process/internal/refusals.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -91,6 +92,24 @@ v1::ProcessCallAnswer AnswerTo(const v1::SentCall& call, absl::StatusOr<OutsideA
         Reject{Code::kFailedPrecondition, reason.empty() ? "NO_ANSWER" : reason, ReplaceInvalidUtf8(message), {}});
   }
   return answer;
+}
+
+void AddLetter(v1::SentCall call, std::span<const std::string> expected, v1::ProcessCallAnswer& answer) {
+  if (!answer.has_failure() || std::ranges::count(expected, call.to()) > 0) return;
+  v1::OutboxLetter& letter = *answer.mutable_letter();
+  letter.set_id(call.id());
+  letter.set_reason(answer.failure().reason());
+  letter.set_message(answer.failure().message());
+  *letter.mutable_call() = std::move(call);
+}
+
+void AddLetter(v1::SentCommand command, std::span<const std::string> expected, v1::ProcessAnswer& answer) {
+  if (!answer.has_refusal() || std::ranges::count(expected, answer.refusal().reason()) > 0) return;
+  v1::OutboxLetter& letter = *answer.mutable_letter();
+  letter.set_id(command.id());
+  letter.set_reason(answer.refusal().reason());
+  letter.set_message(answer.refusal().message());
+  *letter.mutable_command() = std::move(command);
 }
 
 }  // namespace daybook::process::internal

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_PROCESS_INTERNAL_REFUSALS_H_
 #define DAYBOOK_PROCESS_INTERNAL_REFUSALS_H_
 
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -39,6 +40,10 @@ OutsideCall OutsideCallOf(std::string_view process_key, const v1::SentCall& call
 
 // What a call to the outside came to, as the process is told.
 v1::ProcessCallAnswer AnswerTo(const v1::SentCall& call, absl::StatusOr<OutsideAnswer> given);
+
+// These add an outbox's dead letter to a response, if it is a refusal that is not among the `expected`.
+void AddLetter(v1::SentCall call, std::span<const std::string> expected, v1::ProcessCallAnswer& answer);
+void AddLetter(v1::SentCommand command, std::span<const std::string> expected, v1::ProcessAnswer& answer);
 
 }  // namespace daybook::process::internal
 

@@ -154,6 +154,21 @@ void Advance(const Recorded<v1::ProcessAdvanced>& recorded, bool lists_inputs, V
   for (const v1::SetDeadline& set : event.deadlines()) out.Put(DeadlineRow(set.due_us(), key, set.name()), "1");
 }
 
+void AdvanceLetters(const Recorded<v1::ProcessAdvanced>& recorded, ViewWriter& out) {
+  v1::OutboxState written;
+  written.ParseFromString(recorded.event.state());
+  for (const std::string& id : written.ended_letters()) out.Delete(std::string(kLetters) + id);
+  for (v1::OutboxLetter& letter : *written.mutable_letters()) {
+    letter.clear_message();
+    if (letter.has_call()) letter.mutable_call()->clear_payload();
+    if (letter.has_command()) letter.mutable_command()->clear_payload();
+    v1::TodoLetter todo;
+    todo.set_process_key(std::string(recorded.stream.key()));
+    *todo.mutable_letter() = letter;
+    out.Put(std::string(kLetters) + letter.id(), codec::SerializeDeterministically(todo));
+  }
+}
+
 std::string InputFrom(const LogPlace& place) { return RowAt(kInputs, Pack(place)); }
 
 std::string CallsTo(std::string_view to) {

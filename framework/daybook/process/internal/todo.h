@@ -22,6 +22,7 @@
 //   c POSITION INDEX          -> TodoCommand: a command to send
 //   q TO 0 POSITION INDEX     -> TodoCall: a call to the outside, by the name of who is called
 //   d DUE PROCESS-KEY 0 NAME  -> nothing: a deadline
+//   l ID                      -> TodoLetter: a dead letter of an outbox
 //   i ID                      -> the key of the row of the command or call with this id
 //   k PROCESS-KEY             -> nothing: a process with this key was started, or will be
 //   f POSITION                -> why the event at this position was not taken
@@ -63,6 +64,8 @@ void AddInput(const Route& route, std::string_view category, const E& event, con
 
 // `lists_inputs`: the list has the inputs that processes of this partition take now.
 void Advance(const Recorded<v1::ProcessAdvanced>& recorded, bool lists_inputs, ViewWriter& out);
+// For an outbox's list, after Advance.
+void AdvanceLetters(const Recorded<v1::ProcessAdvanced>& recorded, ViewWriter& out);
 
 bool IsDeclared(PartitionId partition, ViewWriter& out);
 void Declare(const Recorded<v1::ProcessDeclared>& recorded, ViewWriter& out);
@@ -78,6 +81,7 @@ inline constexpr std::string_view kInputs = "e";
 inline constexpr std::string_view kCommands = "c";
 inline constexpr std::string_view kDeadlines = "d";
 inline constexpr std::string_view kFailures = "f";
+inline constexpr std::string_view kLetters = "l";
 inline constexpr std::string_view kCalls = "q";
 inline constexpr std::string_view kCallsEnd = "r";
 // The first key that an event at this place, or a later one of its partition, can have.

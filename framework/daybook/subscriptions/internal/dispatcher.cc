@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/hash.h"
-#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/trace.h"
@@ -119,11 +118,12 @@ absl::Status Dispatcher::Execute(std::span<EventJob> jobs, std::uint64_t term) c
     }
     for (const auto& [lane, outcome] : inbox->Take()) {
       --in_flight;
-      const EventJob* const job = lanes[lane].front().job;
-      error.Update(Complete(lanes[lane].front(), outcome));
+      EventJob* const job = lanes[lane].front().job;
+      const absl::Status completed = Complete(lanes[lane].front(), outcome);
+      (IsTransient(completed) ? error : job->failure).Update(completed);
       lanes[lane].pop_front();
       // The event's later commands for this aggregate wait in its dead letter, so that a resend keeps their order.
-      while (!outcome.ok() && !lanes[lane].empty() && lanes[lane].front().job == job) lanes[lane].pop_front();
+      while (!completed.ok() && !lanes[lane].empty() && lanes[lane].front().job == job) lanes[lane].pop_front();
       if (!lanes[lane].empty()) ready.push_back(lane);
     }
   }
@@ -139,7 +139,10 @@ void Dispatcher::Submit(const Step& step, OutcomeInbox& inbox, std::size_t tag) 
   command.type = sent.type;
   command.payload = sent.payload;
   runtime::CommandOptions options;
-  options.id = CommandId(NameBasedUuid(step.job->key, absl::StrCat(step.index)));
+  std::string name = absl::StrCat(step.index);
+  const auto rejections = step.job->rejections.find(static_cast<std::uint32_t>(step.index));
+  if (rejections != step.job->rejections.end()) absl::StrAppend(&name, "/", rejections->second);
+  options.id = CommandId(NameBasedUuid(step.job->key, name));
   options.deadline = ToAbslTime(now) + kCommandTimeout;
   options.actor = listener_.name;
   options.correlation_id = cause.correlation_id.empty() ? cause.command_id.ToString() : cause.correlation_id;
@@ -156,17 +159,17 @@ void Dispatcher::Submit(const Step& step, OutcomeInbox& inbox, std::size_t tag) 
 
 absl::Status Dispatcher::Complete(const Step& step, const absl::StatusOr<runtime::CommandOutcome>& outcome) const {
   const Commands::Command& command = step.job->commands[step.index];
-  if (!outcome.ok()) {
-    if (IsTransient(outcome.status())) return outcome.status();
-    step.job->failure.Update(Annotate(outcome.status(), command.type));
-    return absl::OkStatus();
+  if (!outcome.ok()) return IsTransient(outcome.status()) ? outcome.status() : Annotate(outcome.status(), command.type);
+  (outcome->duplicate ? results_.back() : results_[static_cast<std::size_t>(outcome->result)]).Increment();
+  if (const std::optional<Reject>& rejection = outcome->rejection;
+      rejection && std::ranges::count(listener_.expected_refusals, rejection->reason) == 0) {
+    ++step.job->rejections[static_cast<std::uint32_t>(step.index)];
+    // The rejection's message may be personal, and the list of dead letters is not masked.
+    const std::string message =
+        absl::StrCat(command.stream.text(), " rejected ", command.type, ": ", rejection->reason);
+    return WithReason(absl::FailedPreconditionError(message), rejection->reason);
   }
   step.job->executed.push_back(HashOfCommand(command));
-  (outcome->duplicate ? results_.back() : results_[static_cast<std::size_t>(outcome->result)]).Increment();
-  if (const std::optional<Reject>& rejection = outcome->rejection; rejection.has_value()) {
-    Log(LogLevel::kDebug, "a listener's command was rejected",
-        {{"listener", listener_.name}, {"event", step.job->event.origin}, {"reason", rejection->reason}});
-  }
   return absl::OkStatus();
 }
 

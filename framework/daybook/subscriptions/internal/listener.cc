@@ -10,6 +10,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
+#include "daybook/http/query.h"
 #include "daybook/subscriptions/internal/listener_marks.h"
 
 namespace daybook::subscriptions::internal {
@@ -56,7 +57,7 @@ absl::Status NotePartitions(std::uint32_t partitions, Checkpoint& checkpoint) {
   return absl::OkStatus();
 }
 
-// Only the log can reveal a type that is misspelt in the Input, or that the source has renamed.
+// Only the log can reveal a type that the Input has forgotten.
 void LogSkippedType(const std::string& listener, const std::string& type, std::set<std::string>& logged) {
   constexpr std::size_t kLoggedTypesMax = 100;
   if (logged.size() == kLoggedTypesMax || !logged.insert(type).second) return;
@@ -65,6 +66,13 @@ void LogSkippedType(const std::string& listener, const std::string& type, std::s
 }
 
 bool IsCursorRefused(const absl::Status& problem) { return ReasonOf(problem) == "LOG_REPLACED"; }
+
+// Whether no retry or failover can help.
+bool NeedsOperator(const absl::Status& problem) {
+  const std::string reason = ReasonOf(problem);
+  return IsCursorRefused(problem) || reason == "EVENTS_MISSING" || reason == "EVENT_TYPE_REMOVED" ||
+         reason == "UNKNOWN_EVENT_TYPE";
+}
 
 std::string ProblemText(const absl::Status& problem) {
   const std::string reason = ReasonOf(problem);
@@ -105,7 +113,7 @@ void Listener::Run(const std::stop_token& stop) {
     const absl::Status ended = session.term == 0 ? absl::OkStatus() : Follow(session, stop);
     if (stop.stop_requested()) return;
     const bool has_failed = !ended.ok() && store_.CheckTerm(session.term).ok();
-    if (!has_failed || IsCursorRefused(ended)) StopAwaitingSource();
+    if (!has_failed || NeedsOperator(ended)) StopAwaitingSource();
     if (has_failed) {
       ReportFailure(ended, session);
     } else {
@@ -176,9 +184,20 @@ bool Listener::IsWanted(const ReceivedEvent& event, Session& session) const {
   return false;
 }
 
+absl::Status Listener::StopAt(const ListenerStop& stop) {
+  stopped_at_ = stop.key();
+  return WithReason(absl::FailedPreconditionError(absl::StrCat(
+                        "stopped, because ", stop.advice, ". To continue without such events, POST /listeners/", name_,
+                        ":skip?", stop.parameter, "=", http::PercentEncode(stop.value), " on the admin address")),
+                    stop.reason);
+}
+
 absl::Status Listener::Handle(ReceivedBatch batch, Session& session) {
   Checkpoint& checkpoint = session.checkpoint;
   DAYBOOK_RETURN_IF_ERROR(NotePartitions(batch.partitions, checkpoint));
+  const int types_before = checkpoint.source_types_size();
+  if (const std::optional<ListenerStop> stop = FindStop(batch, dispatcher_, checkpoint)) return StopAt(*stop);
+  stopped_at_.clear();
   std::vector<EventJob> jobs;
   for (const ReceivedEvent& event : batch.events) {
     if (event.is_placeholder || (event.malformed.ok() && !IsWanted(event, session))) continue;
@@ -189,19 +208,14 @@ absl::Status Listener::Handle(ReceivedBatch batch, Session& session) {
   }
   const bool has_jobs = !jobs.empty();
   if (has_jobs) DAYBOOK_RETURN_IF_ERROR(Process(jobs, session));
+  DAYBOOK_RETURN_IF_ERROR(letters_.Erase(batch.events, session.term));
   for (const ReceivedEvent& event : batch.events) {
-    if (!event.malformed.ok() || event.is_repeat) continue;  // a repeat would start its lane's mark too low
-    if (NoteLatest(event, checkpoint) && !std::exchange(session.has_logged_gap, true)) {
-      Log(LogLevel::kWarning,
-          "a listener's topic lacks events. Unless that is intended, copy only the missing events into the topic, "
-          "with the header ce_replay",
-          {{"listener", name_},
-           {"before", event.origin},
-           {"last_missing_position", static_cast<std::int64_t>(event.previous.value())}});
-    }
+    // A repeat would start its lane's mark too low.
+    if (event.malformed.ok() && !event.is_repeat) NoteLatest(event, checkpoint);
   }
   checkpoint.set_cursor(batch.cursor);
-  if (has_jobs || (batch.cursor != session.stored_cursor && MonotonicNow() >= session.next_idle_write)) {
+  if (has_jobs || checkpoint.source_types_size() != types_before ||
+      (batch.cursor != session.stored_cursor && MonotonicNow() >= session.next_idle_write)) {
     DAYBOOK_RETURN_IF_ERROR(StoreCheckpoint(session));
   }
   for (const EventJob& job : jobs) (job.failure.ok() ? handled_ : dead_lettered_).Increment();
@@ -285,6 +299,21 @@ absl::Status Listener::Resume(std::optional<Timestamp> after) {
   return store_.Write({{"", checkpoint.SerializeAsString()}}, term);
 }
 
+absl::Status Listener::Skip(const std::string& key) {
+  const std::uint64_t term = store_.term();
+  DAYBOOK_RETURN_IF_ERROR(store_.CheckTerm(term));
+  absl::MutexLock lock(&store_.mutex());
+  if (key != stopped_at_) {
+    return absl::FailedPreconditionError(
+        "The listener has not stopped at this. Nothing was changed. /readyz?verbose gives the request.");
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(Checkpoint checkpoint, store_.Read<Checkpoint>(""));
+  checkpoint.add_accepted(std::exchange(stopped_at_, ""));
+  ++resumes_;
+  Log(LogLevel::kWarning, "an operator lets a listener skip events", {{"listener", name_}, {"skipped", key}});
+  return store_.Write({{"", checkpoint.SerializeAsString()}}, term);
+}
+
 void Listener::ReportFailure(const absl::Status& error, const Session& session) {
   if (!IsCursorRefused(error)) return SetProblem(error);
   std::int64_t latest_us = session.checkpoint.skip_until_us();
@@ -309,7 +338,7 @@ void Listener::SetProblem(const absl::Status& problem) {
   problem_ = problem;
   has_problem_.Set(problem.ok() ? 0 : 1);
   if (problem.ok()) return Log(LogLevel::kInfo, "a listener's problem has ended", {{"listener", name_}});
-  Log(IsCursorRefused(problem_) ? LogLevel::kError : LogLevel::kWarning, "a listener has a problem",
+  Log(NeedsOperator(problem_) ? LogLevel::kError : LogLevel::kWarning, "a listener has a problem",
       {{"listener", name_}, {"problem", ProblemText(problem)}});
 }
 

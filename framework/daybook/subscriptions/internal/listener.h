@@ -19,6 +19,7 @@
 #include "daybook/subscriptions/internal/dispatcher.h"
 #include "daybook/subscriptions/internal/listener_letters.h"
 #include "daybook/subscriptions/internal/listener_source.h"
+#include "daybook/subscriptions/internal/listener_stops.h"
 #include "daybook/subscriptions/internal/listener_store.h"
 #include "daybook/v1/listener.pb.h"
 
@@ -33,6 +34,7 @@ namespace daybook::subscriptions::internal {
 //   3. The checkpoint lists an event before its commands are executed. If their outcomes may have expired when the
 //      event is repeated, it becomes a dead letter instead.
 //   4. Only a cursor that has moved is written. That adds no event, so two services cannot keep each other busy.
+//   5. It handles no event of a batch that shows a gap or a renamed input, until an operator accepts that.
 class Listener {
  public:
   // The engine and the metrics outlive it.
@@ -53,6 +55,8 @@ class Listener {
   // After LOG_REPLACED, reads the source from its beginning. It skips the events that were recorded up to `after`, or
   // by default, up to the latest ones that it has seen. kFailedPrecondition: the source has not refused the cursor.
   absl::Status Resume(std::optional<Timestamp> after);
+  // Lets the listener pass what it has stopped at. kFailedPrecondition: `key` is not that ListenerStop's.
+  absl::Status Skip(const std::string& key);
 
  private:
   // One connection to the source.
@@ -64,7 +68,6 @@ class Listener {
     absl::Duration next_idle_write;
     std::set<std::string> skipped_types;
     bool has_logged_repeat = false;
-    bool has_logged_gap = false;
   };
 
   void Run(const std::stop_token& stop);
@@ -73,6 +76,7 @@ class Listener {
   std::vector<std::size_t> PossibleRepeats(const ReceivedBatch& batch, const v1::ListenerCheckpoint& checkpoint);
   // Returns false for an event to skip. Precondition: it is not malformed.
   bool IsWanted(const ReceivedEvent& event, Session& session) const;
+  absl::Status StopAt(const ListenerStop& stop);
   absl::Status Handle(ReceivedBatch batch, Session& session);
   absl::Status Process(std::vector<EventJob>& jobs, Session& session);
   bool NoteStarted(std::vector<EventJob>& jobs, v1::ListenerCheckpoint& checkpoint) const;
@@ -95,7 +99,9 @@ class Listener {
   observe::Gauge lag_;
   const Connector connector_;
 
-  std::uint64_t resumes_ = 0;  // guarded by the store's mutex
+  // Guarded by the store's mutex.
+  std::uint64_t resumes_ = 0;
+  std::string stopped_at_;  // ListenerStop::key
 
   // Used only by the thread.
   daybook::internal::Backoff backoff_{absl::Milliseconds(50), absl::Seconds(3)};

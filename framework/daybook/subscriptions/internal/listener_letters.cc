@@ -1,5 +1,6 @@
 #include "daybook/subscriptions/internal/listener_letters.h"
 
+#include <map>
 #include <set>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/bus/dead_letter_mark.h"
 #include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/personal_data.h"
 
 namespace daybook::subscriptions::internal {
 namespace {
@@ -19,6 +21,7 @@ using LetterEntry = v1::ListenerLetters::Entry;
 // The batch that reaches a limit is still stored whole.
 constexpr int kLettersMax = 1000;
 constexpr std::uint64_t kLetterBytesMax = 64 << 20;
+constexpr std::size_t kOneLetterBytesMax = 16 << 20;  // it must fit into a commit
 constexpr std::size_t kLetterMessageBytesMax = 400;
 constexpr char kLettersRow[] = "/letters";
 
@@ -55,7 +58,7 @@ bool MarkOvertaken(const EventJob& job, int count, v1::ListenerLetters& letters)
   return has_changed;
 }
 
-std::string EncodeLetter(const EventJob& job) {
+v1::ListenerLetter LetterOf(const EventJob& job) {
   v1::ListenerLetter letter;
   letter.set_type(job.event.type);
   letter.set_stream(job.event.stream.text());
@@ -65,10 +68,14 @@ std::string EncodeLetter(const EventJob& job) {
   codec::EncodeEnvelope(job.event.metadata, *letter.mutable_envelope());
   letter.set_data(job.event.data);
   letter.mutable_executed()->Add(job.executed.begin(), job.executed.end());
+  letter.mutable_rejections()->insert(job.rejections.begin(), job.rejections.end());
   if (const auto& foreign = job.event.foreign) {
     letter.mutable_attributes()->insert(foreign->attributes.begin(), foreign->attributes.end());
   }
-  return letter.SerializeAsString();
+  if (letter.ByteSizeLong() <= kOneLetterBytesMax) return letter;
+  letter.Clear();
+  letter.set_is_omitted(true);
+  return letter;
 }
 
 absl::StatusOr<ReceivedEvent> EventOfLetter(const v1::ListenerLetter& letter) {
@@ -87,7 +94,32 @@ absl::StatusOr<ReceivedEvent> EventOfLetter(const v1::ListenerLetter& letter) {
   return event;
 }
 
+absl::Status DropLetter(v1::ListenerLetters& /*letters*/, int /*index*/, std::uint64_t /*term*/) {
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+absl::Status ListenerLetterBox::Erase(std::span<const ReceivedEvent> events, std::uint64_t term) {
+  std::map<std::uint64_t, Revision> erasures;  // by the stream's hash
+  for (const ReceivedEvent& event : events) {
+    const auto* const type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(event.type);
+    if (type != nullptr && codec::internal::IsErasing(*type)) erasures[Hash64(event.stream.text())] = event.revision;
+  }
+  if (erasures.empty()) return absl::OkStatus();
+  DAYBOOK_RETURN_IF_ERROR(store_.CheckTerm(term));
+  DAYBOOK_ASSIGN_OR_RETURN(const v1::ListenerLetters letters, Load());
+  std::vector<std::string> ids;
+  for (const LetterEntry& entry : letters.entries()) {
+    const auto erasure = erasures.find(entry.stream_hash());
+    if (erasure == erasures.end()) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const auto letter, store_.Read<v1::ListenerLetter>(SlotRow(entry.slot())));
+    if (letter.revision() >= erasure->second.value()) continue;
+    if (codec::internal::HasPersonalValues(letter.type(), letter.data())) ids.push_back(IdOfLetter(entry));
+  }
+  for (const absl::Status& removed : Remove(ids, DropLetter)) DAYBOOK_RETURN_IF_ERROR(removed);
+  return absl::OkStatus();
+}
 
 absl::StatusOr<v1::ListenerLetters> ListenerLetterBox::Load() const {
   return store_.Read<v1::ListenerLetters>(kLettersRow);
@@ -113,7 +145,8 @@ absl::Status ListenerLetterBox::Add(std::span<const EventJob> jobs, v1::Listener
     has_changed = MarkOvertaken(job, letters.entries_size(), letters) || has_changed;
     if (job.failure.ok()) continue;
     while (!used.insert(slot).second) ++slot;
-    rows.emplace_back(SlotRow(slot), EncodeLetter(job));
+    const v1::ListenerLetter letter = LetterOf(job);
+    rows.emplace_back(SlotRow(slot), letter.SerializeAsString());
     LetterEntry& entry = *letters.add_entries();
     entry.set_event_hash(job.hash);
     entry.set_slot(slot);
@@ -122,6 +155,7 @@ absl::Status ListenerLetterBox::Add(std::span<const EventJob> jobs, v1::Listener
     entry.set_origin(job.event.origin);
     entry.set_failed_us(store_.options().clock->Now().micros());
     SetFailure(job.failure, entry);
+    if (letter.is_omitted()) entry.mutable_message()->append(". The letter lacks the event, which is too large");
     Log(LogLevel::kWarning, "dead-lettering an event",
         {{"kept_in", place_}, {"id", IdOfLetter(entry)}, {"record", entry.origin()}, {"error", entry.error()}});
   }
@@ -160,23 +194,29 @@ absl::StatusOr<bus::DeadLetterContent> ListenerLetterBox::Read(std::string_view 
   return content;
 }
 
-absl::Status ListenerLetterBox::Resend(v1::ListenerLetters& letters, int index, std::uint64_t term) {
+absl::Status ListenerLetterBox::Execute(v1::ListenerLetters& letters, int index, std::uint64_t term) {
   const std::string row = SlotRow(letters.entries(index).slot());
   DAYBOOK_ASSIGN_OR_RETURN(const auto letter, store_.Read<v1::ListenerLetter>(row));
+  if (letter.is_omitted()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "The letter lacks the event, which is too large. The original is ", letters.entries(index).origin(),
+        " at the source. Execute its commands yourself, and discard the letter."));
+  }
   DAYBOOK_ASSIGN_OR_RETURN(ReceivedEvent event, EventOfLetter(letter));
   EventJob job = dispatcher_.Prepare(std::move(event));
   job.executed.assign(letter.executed().begin(), letter.executed().end());
+  for (const auto& rejected : letter.rejections()) job.rejections[rejected.first] = rejected.second;
   const absl::Status executed = dispatcher_.Execute({&job, 1}, term);
   MarkOvertaken(job, index, letters);
   if (executed.ok() && job.failure.ok()) return absl::OkStatus();
-  DAYBOOK_RETURN_IF_ERROR(store_.Write({{row, EncodeLetter(job)}}, term));  // more commands may have outcomes now
+  DAYBOOK_RETURN_IF_ERROR(
+      store_.Write({{row, LetterOf(job).SerializeAsString()}}, term));  // more commands may have outcomes now
   DAYBOOK_RETURN_IF_ERROR(executed);
   if (!letter.type().empty()) SetFailure(job.failure, *letters.mutable_entries(index));
   return absl::FailedPreconditionError(absl::StrCat("It failed again, and stays: ", letters.entries(index).message()));
 }
 
 std::vector<absl::Status> ListenerLetterBox::Remove(const std::vector<std::string>& ids, const Action& action) {
-  absl::MutexLock lock(&store_.mutex());
   const std::uint64_t term = store_.term();
   absl::StatusOr<v1::ListenerLetters> letters = Load();
   std::vector<absl::Status> results(ids.size(), letters.status());
@@ -199,11 +239,12 @@ std::vector<absl::Status> ListenerLetterBox::Remove(const std::vector<std::strin
   return results;
 }
 
-std::vector<absl::Status> ListenerLetterBox::SendAllBack(const std::vector<std::string>& ids,
-                                                         bus::IfOvertaken if_overtaken) {
+std::vector<absl::Status> ListenerLetterBox::Resend(const std::vector<std::string>& ids,
+                                                    bus::IfOvertaken if_overtaken) {
+  absl::MutexLock lock(&store_.mutex());
   return Remove(ids, [this, if_overtaken](v1::ListenerLetters& letters, int index, std::uint64_t term) {
     if (!letters.entries(index).overtaken() || if_overtaken == bus::IfOvertaken::kSendAnyway) {
-      return Resend(letters, index, term);
+      return Execute(letters, index, term);
     }
     return absl::FailedPreconditionError(
         "A later event of the same stream was handled, and this one could undo it. Discard it, or resend it with "
@@ -211,14 +252,9 @@ std::vector<absl::Status> ListenerLetterBox::SendAllBack(const std::vector<std::
   });
 }
 
-std::vector<absl::Status> ListenerLetterBox::DiscardAll(const std::vector<std::string>& ids) {
-  return Remove(ids, [](v1::ListenerLetters&, int, std::uint64_t) { return absl::OkStatus(); });
+std::vector<absl::Status> ListenerLetterBox::Discard(const std::vector<std::string>& ids) {
+  absl::MutexLock lock(&store_.mutex());
+  return Remove(ids, DropLetter);
 }
-
-absl::Status ListenerLetterBox::SendBack(std::string_view id, bus::IfOvertaken if_overtaken) {
-  return SendAllBack({std::string(id)}, if_overtaken).front();
-}
-
-absl::Status ListenerLetterBox::Discard(std::string_view id) { return DiscardAll({std::string(id)}).front(); }
 
 }  // namespace daybook::subscriptions::internal

@@ -30,33 +30,25 @@ void RaiseMark(const ReceivedEvent& event, Mark& mark) {
   mark.set_position(event.position.value());
 }
 
-// Returns whether the topic lacks events before this one.
-bool NoteInLane(const ReceivedEvent& event, Mark& mark) {
-  const bool follows_gap = mark.position() != 0 && event.previous.value() > mark.position();
-  RaiseMark(event, mark);
-  return follows_gap;
-}
-
-// A placeholder has no category, so it continues the lane whose event it names as its predecessor.
-void NotePlaceholder(const ReceivedEvent& placeholder, v1::ListenerCheckpoint& checkpoint) {
-  if (placeholder.lane.empty()) return;
-  for (auto& [lane, mark] : *checkpoint.mutable_latest()) {
-    if (lane.starts_with(placeholder.lane) && mark.position() == placeholder.previous.value()) {
-      RaiseMark(placeholder, mark);
-    }
+// An event names its predecessor in its topic, which may be a placeholder, whose lane has no category.
+bool FollowsGap(const ReceivedEvent& event, const v1::ListenerCheckpoint& checkpoint) {
+  if (event.foreign || event.lane.empty()) return false;
+  const std::string prefix = event.lane.substr(0, event.lane.rfind('/') + 1);
+  std::uint64_t last = 0;
+  for (const auto& [lane, mark] : checkpoint.latest()) {
+    if (lane.starts_with(prefix)) last = std::max(last, mark.position());
   }
+  return last != 0 && event.previous.value() > last;
 }
 
 }  // namespace
 
 // A category's mark cannot reveal repeats, because the topics of several sources can share it.
 bool NoteLatest(const ReceivedEvent& event, v1::ListenerCheckpoint& checkpoint) {
-  if (event.is_placeholder) {
-    NotePlaceholder(event, checkpoint);
-    return false;
-  }
-  RaiseMark(event, (*checkpoint.mutable_latest())[MarkKey(event)]);
-  return !event.foreign && !event.lane.empty() && NoteInLane(event, (*checkpoint.mutable_latest())[event.lane]);
+  const bool follows_gap = FollowsGap(event, checkpoint);
+  if (!event.is_placeholder) RaiseMark(event, (*checkpoint.mutable_latest())[MarkKey(event)]);
+  if (!event.foreign && !event.lane.empty()) RaiseMark(event, (*checkpoint.mutable_latest())[event.lane]);
+  return follows_gap;
 }
 
 bool PrecedesResume(const ReceivedEvent& event, const v1::ListenerCheckpoint& checkpoint) {

@@ -37,7 +37,7 @@ struct ReceivedEvent {
   std::optional<CloudEventContext> foreign;
   std::string lane;   // also set for a Daybook event that its publisher sent; positions rise within it
   Position previous;  // of the event that its publisher sent to the topic before it
-  // It stands for a private event. Its `lane` is the prefix of the lanes that it can belong to.
+  // It stands for a private event. Its `lane` has no category.
   bool is_placeholder = false;
   bool is_repeat = false;  // set by SourceReader::MarkRepeats
 };
@@ -54,6 +54,8 @@ struct ReceivedBatch {
   // An error if the source has lost events that this connection should have begun with. The batch is then refused,
   // unless an operator has just resumed the listener.
   absl::Status expired;
+  // Those of the listener's inputs that the source publishes. Topics do not say.
+  std::optional<std::vector<std::string>> offered_types;
 
   // Returns false if the source has neither sent anything after this cursor, nor confirmed that there is nothing.
   bool Advances(const std::string& previous) const { return is_caught_up || !events.empty() || cursor != previous; }

@@ -89,8 +89,31 @@ TEST_F(ListenTest, TheFunctionIsTestableWithoutAService) {
   EXPECT_FALSE(commands[0].As<pb::Order>().has_value());
 }
 
-TEST_F(ListenTest, CountsUnknownTypesAndRejections) {
+struct OnTabsWithoutCredit : OnTabs {
+  // [expected]
+  static constexpr std::string_view kExpectedRefusals[] = {"OVERDRAWN"};
+  // [expected]
+};
+
+TEST_F(ListenTest, ARejectedCommandIsADeadLetterThatTakesEffectOnceWhenItIsResent) {
   StartBoth();
+  for (const int cents : {5, -100}) tabs_.Order("a", cents);
+  accounts_.Await("/dead-letters", "account/a rejected daybook_test.v1.Withdraw");
+  StartListener();
+  const std::string resend = "/dead-letters/" + accounts_.Letters().at(0) + ":resend?overtaken";
+  EXPECT_THAT(accounts_.Send("POST", resend).body, HasSubstr("failed again"));
+  tabs_.Order("a", 200);
+  accounts_.AwaitDeposits("a", "5 200");
+  const auto revision = [this] { return accounts_.engine->store().Head({"account", "a"})->revision.value(); };
+  const std::uint64_t before = revision();
+  EXPECT_EQ(accounts_.Send("POST", resend).status, 200);
+  EXPECT_EQ(accounts_.Send("POST", resend).status, 404);
+  EXPECT_EQ(revision(), before + 1);
+}
+
+TEST_F(ListenTest, CountsUnknownTypesAndExpectedRejections) {
+  tabs_.Start();
+  accounts_.Start(Listen<OnTabsWithoutCredit>({{tabs_.address()}}));
   ASSERT_TRUE(tabs_.engine->executor<Tab>().ExecuteAndWait("a", pb::Settle(), {}).ok());
   for (const int cents : {5, -100, 6}) tabs_.Order("a", cents);
   accounts_.AwaitDeposits("a", "5 6");
@@ -314,6 +337,42 @@ TEST_F(ListenTest, ATypeThatTheSourceDoesNotPublishYetIsNoProblem) {
     accounts_.AwaitDeposits(id, "1");
   }
   EXPECT_THAT(accounts_.Get("/metrics"), HasSubstr(R"(listener_problem{listener="tabs"} 0)"));
+}
+
+// An earlier release of the source has a third event.
+struct OldTab : Tab {
+  static constexpr std::string_view kCategory = "old_tab";
+  using Command = std::variant<pb::Settle>;
+  using Event = std::variant<pb::OrderedInEuros>;
+  static Decision<Event> Decide(const State&, const pb::Settle&, const Context&) { return Unchanged{}; }
+  static void Evolve(State&, const pb::OrderedInEuros&) {}
+};
+
+TEST_F(ListenTest, StopsWhenAnInputDisappearsUntilAnOperatorOrANewProgramAcceptsThat) {
+  for (const bool is_skipped : {true, false}) {
+    Service source;
+    Service listener;
+    source.declare = [](App& app) { app.Add<OldTab>(); };
+    source.Start();
+    listener.Start(Listen<OnRenamedType>({{source.address()}}));
+    source.Order("a", 1);
+    listener.AwaitCount("events", "handled", 1);
+    source.declare = [](App&) {};
+    source.settings.accept_schema_changes = {"old_tab", "daybook_test.v1.OrderedInEuros"};
+    source.Start();
+    source.Order("a", 2);
+    const std::string skip = "/listeners/tabs:skip?removed=daybook_test.v1.OrderedInEuros";
+    listener.Start(Listen<OnRenamedType>({{source.address()}}));
+    listener.Await("/readyz?verbose", skip);
+    EXPECT_EQ(listener.Deposits("a"), "1");
+    EXPECT_THAT(listener.Send("POST", "/listeners/tabs:skip?removed=other").body, HasSubstr("Nothing was changed"));
+    if (is_skipped) {
+      EXPECT_EQ(listener.Send("POST", skip).status, 200);
+    } else {
+      listener.Start(Listen<OnTabs>({{source.address()}}));
+    }
+    listener.AwaitDeposits("a", "1 2");
+  }
 }
 
 TEST_F(ListenTest, SettingsReachARestrictedSourceOverMutualTls) {

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "absl/flags/reflection.h"
+#include "absl/strings/str_replace.h"
 #include "daybook/base/config.h"
 #include "daybook/bus/event_publisher.h"
 #include "daybook/bus/event_record.h"
@@ -11,6 +12,7 @@
 #include "daybook/bus/send_and_wait.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/fake_clock.h"
+#include "daybook/testing/forwarding_bus.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 
@@ -165,10 +167,10 @@ TEST_F(TopicListenTest, AnOldEventThatTheListenerMayHaveMissedBecomesADeadLetter
   Publish();
   const bus::RecordBatch published = Published(4);
   ListenToCopies();
-  ::testing::internal::CaptureStderr();
   for (const std::size_t i : {0U, 2U, 3U}) Copy(published.records()[i]);
+  accounts_.Await("/readyz?verbose", "EVENTS_MISSING");
+  EXPECT_EQ(accounts_.Send("POST", "/listeners/tabs:skip?gap=copies/0@1").status, 200);
   accounts_.AwaitCount("events", "handled", 3);
-  EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr("a listener's topic lacks events"));
   for (const bus::Record& record : published.records()) Copy(record);
   accounts_.AwaitCount("events", "skipped", 3);
   accounts_.Await("/dead-letters", "COMMAND_ID_EXPIRED");
@@ -177,6 +179,82 @@ TEST_F(TopicListenTest, AnOldEventThatTheListenerMayHaveMissedBecomesADeadLetter
   accounts_.AwaitDeposits("a", "1 3 4 2");
   for (const bus::Record& record : published.records()) Copy(record);
   accounts_.AwaitCount("events", "skipped", 7);
+}
+
+TEST_F(TopicListenTest, StopsAtAGapAndLosesNothingIfItThenReadsASubscription) {
+  for (int cents = 1; cents <= 3; ++cents) tabs_.Order("a", cents);
+  Publish();
+  const bus::RecordBatch published = Published(3);
+  ListenToCopies();
+  Copy(published.records()[0]);
+  accounts_.AwaitCount("events", "handled", 1);
+  Copy(published.records()[2]);
+  accounts_.Start(topics::Listen<OnTabs>(*bus_, {kCopiesTopic}));
+  accounts_.Await("/readyz?verbose", "lacks events before copies/0@1");
+  EXPECT_EQ(accounts_.Deposits("a"), "1");
+  EXPECT_THAT(accounts_.Send("POST", "/listeners/tabs:resume").body, HasSubstr("Nothing was changed"));
+  accounts_.Start(FromSubscription());
+  accounts_.Await("/readyz?verbose", "LOG_REPLACED");
+  EXPECT_EQ(accounts_.Send("POST", "/listeners/tabs:resume").status, 200);
+  accounts_.AwaitDeposits("a", "1 2 3");
+}
+
+TEST_F(TopicListenTest, StopsAtATypeThatTheProgramLacksUntilAnOperatorSkipsIt) {
+  for (int cents = 1; cents <= 4; ++cents) tabs_.Order("a", cents);
+  Publish();
+  const bus::RecordBatch published = Published(4);
+  ListenToCopies();
+  const auto copy_renamed = [&](const bus::Record& record) {
+    bus::HeaderList headers;
+    for (const bus::Header& header : record.headers) {
+      headers.Add(header.name, absl::StrReplaceAll(std::string(header.value.value_or("")), {{".v1.Or", ".v2.Or"}}));
+    }
+    Send({.topic = kCopiesTopic, .key = record.key, .value = record.value, .headers = headers.view()});
+  };
+  copy_renamed(published.records()[0]);
+  Copy(published.records()[1]);
+  const std::string skip = "/listeners/tabs:skip?type=daybook_test.v2.Ordered";
+  accounts_.Await("/readyz?verbose", skip);
+  EXPECT_EQ(accounts_.Deposits("a"), "");
+  EXPECT_EQ(accounts_.Send("POST", skip).status, 200);
+  accounts_.AwaitDeposits("a", "2");
+  accounts_.Start(topics::Listen<OnTabs>(*bus_, {kCopiesTopic}));
+  copy_renamed(published.records()[2]);
+  Copy(published.records()[3]);
+  accounts_.AwaitDeposits("a", "2 4");
+}
+
+// Its records have 17 MiB, as a compressed one can.
+class InflatingBus final : public testing::ForwardingBus {
+ public:
+  using ForwardingBus::ForwardingBus;
+
+  absl::StatusOr<std::unique_ptr<bus::Consumer>> NewConsumer(const bus::ConsumerOptions& options) override {
+    return std::make_unique<Inflating>(*ForwardingBus::NewConsumer(options));
+  }
+
+ private:
+  struct Inflating final : testing::ForwardingConsumer {
+    using ForwardingConsumer::ForwardingConsumer;
+    absl::StatusOr<bus::RecordBatch> Poll(const bus::PollOptions& options) override {
+      DAYBOOK_ASSIGN_OR_RETURN(bus::RecordBatch polled, ForwardingConsumer::Poll(options));
+      std::vector<bus::Record> records(polled.records().begin(), polled.records().end());
+      for (bus::Record& record : records) record.value = huge;
+      return bus::RecordBatch(std::move(records), std::make_shared<bus::RecordBatch>(std::move(polled)));
+    }
+    const std::string huge = std::string(std::size_t{17} << 20U, 'x');
+  };
+};
+
+TEST_F(TopicListenTest, AHugeRecordBecomesADeadLetterWithoutItsContent) {
+  Publish();
+  Send({.topic = kTabsTopic, .key = "a", .value = "no event"});
+  InflatingBus inflating(*bus_);
+  accounts_.Start(topics::Listen<OnTabs>(inflating, {kTabsTopic}));
+  accounts_.Await("/dead-letters", "The letter lacks the event");
+  EXPECT_THAT(accounts_.Send("POST", "/dead-letters/" + accounts_.Letters().at(0) + ":resend").body,
+              HasSubstr("The original is tabs.events.v1/0@0"));
+  accounts_.Stop();
 }
 
 TEST_F(TopicListenTest, TheOldEventsOfAnotherLogBecomeDeadLetters) {

@@ -47,12 +47,15 @@ http::Response AnswerWith(const json::value& body) {
 }
 
 json::object EntryJson(const bus::DeadLetterEntry& entry) {
-  return {{"id", entry.id},
-          {"kept_in", ReplaceInvalidUtf8(entry.kept_in)},
-          {"record", entry.record.empty() ? json::value(nullptr) : json::value(ReplaceInvalidUtf8(entry.record))},
-          {"set_aside_at", FormatTimestamp(entry.set_aside_at)},
-          {"error", entry.error},
-          {"message", entry.message}};
+  json::object shown = {
+      {"id", entry.id},
+      {"kept_in", ReplaceInvalidUtf8(entry.kept_in)},
+      {"record", entry.record.empty() ? json::value(nullptr) : json::value(ReplaceInvalidUtf8(entry.record))},
+      {"set_aside_at", FormatTimestamp(entry.set_aside_at)},
+      {"error", entry.error},
+      {"message", entry.message}};
+  if (!entry.if_discarded.empty()) shown["if_discarded"] = ReplaceInvalidUtf8(entry.if_discarded);
+  return shown;
 }
 
 absl::StatusOr<std::vector<bus::DeadLetterEntry>> ListAll(const std::vector<bus::DeadLetterBox*>& boxes) {
@@ -167,11 +170,11 @@ absl::StatusOr<Decision> Resending(const http::Request& request) {
   DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
                            http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
   const auto how = query.Has("overtaken") ? bus::IfOvertaken::kSendAnyway : bus::IfOvertaken::kRefuse;
-  return [how](bus::DeadLetterBox& box, const Ids& ids) { return box.SendAllBack(ids, how); };
+  return [how](bus::DeadLetterBox& box, const Ids& ids) { return box.Resend(ids, how); };
 }
 
 absl::StatusOr<Decision> Discarding(const http::Request& /*all in the path*/) {
-  return [](bus::DeadLetterBox& box, const Ids& ids) { return box.DiscardAll(ids); };
+  return [](bus::DeadLetterBox& box, const Ids& ids) { return box.Discard(ids); };
 }
 
 // Has each box decide about those that it has. Gives for each letter how it went.

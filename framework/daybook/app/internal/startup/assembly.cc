@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/app/internal/admin/outbox_letters.h"
 #include "daybook/app/internal/admin/upcast_page.h"
 #include "daybook/app/internal/api/api.h"
 #include "daybook/app/internal/api/grpc_api.h"
@@ -56,6 +57,7 @@ void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {
   if (EngineCore::Of(engine).backend().kind() == LogBackend::Kind::kPartial) ExposeUnreachablePartitions(engine, host);
   AddModelPages(models, host.pages());
   host.AddDeadLetters(host.Keep(std::make_unique<ParkedLetters>(models)));
+  AddOutboxLetters(engine, host);
   AddModelStatus(models, lags, Clock::System(), host.status());
   ExposeStorage(engine, host);
 }

@@ -83,13 +83,13 @@ absl::Status VisitStoredInstances(const StoredWork& work, const std::vector<Work
 }  // namespace
 
 absl::Status StoredWork::Visit(Visitor visit) const {
-  std::vector<WorkKind> kinds = {WorkKind::kCommand, WorkKind::kCall};
+  std::vector<WorkKind> kinds = {WorkKind::kCommand, WorkKind::kCall, WorkKind::kLetter};
   if (kind == process::internal::InstanceKind::kOutbox) kinds.push_back(WorkKind::kDeadline);
   return VisitStoredInstances(*this, kinds, visit);
 }
 
 absl::Status StoredWork::VisitInstances(absl::FunctionRef<void(store::EventStore&, const StreamId&)> visit) const {
-  const std::vector<WorkKind> kinds = {WorkKind::kCommand, WorkKind::kCall, WorkKind::kDeadline};
+  const std::vector<WorkKind> kinds = {WorkKind::kCommand, WorkKind::kCall, WorkKind::kDeadline, WorkKind::kLetter};
   return VisitStoredStreams(*this, kinds, StartedInstances::kInclude, [&](store::EventStore& log, const StreamId& one) {
     visit(log, one);
     return absl::OkStatus();
@@ -101,7 +101,7 @@ absl::StatusOr<std::set<std::string>> StoredWork::BusyKeys(const std::string& so
   std::map<std::string, LogPlaces> inputs;
   DAYBOOK_RETURN_IF_ERROR(VisitListedWork(*this, WorkKind::kInput,
                                           [&](const ListedWork& one) { RaiseTo(one.input, inputs[one.process_key]); }));
-  const std::vector<WorkKind> kinds = {WorkKind::kCommand, WorkKind::kCall, WorkKind::kDeadline};
+  const std::vector<WorkKind> kinds = {WorkKind::kCommand, WorkKind::kCall, WorkKind::kDeadline, WorkKind::kLetter};
   DAYBOOK_RETURN_IF_ERROR(VisitStoredInstances(*this, kinds, [&](const StreamId& instance, const auto& work) {
     if (work.has_deadlines || !work.commands.empty() || !work.calls.empty()) busy.emplace(instance.key());
     const auto listed = inputs.find(std::string(instance.key()));

@@ -7,6 +7,7 @@
 #include "daybook/bus/command_record.h"
 #include "daybook/core/log_place.h"
 #include "daybook/process/internal/advance.h"
+#include "daybook/process/internal/refusals.h"
 #include "daybook/process/internal/runner/trace_of.h"
 
 namespace daybook::process::internal {
@@ -33,7 +34,7 @@ OutboxHandovers::~OutboxHandovers() {
   for (auto& [key, line] : lines_) setup_.held.Release(line.held);
 }
 
-void OutboxHandovers::Add(Ticket ticket, const OutboxWork& work, Timer timer) {
+void OutboxHandovers::Add(Ticket ticket, const OutboxWork& work, Timer timer, const absl::Status& refusal) {
   const Outgoing::Action& action = work.action;
   v1::OutboxHandover message;
   message.set_position(Pack({log_.options().partition, work.position}));
@@ -46,6 +47,11 @@ void OutboxHandovers::Add(Ticket ticket, const OutboxWork& work, Timer timer) {
     call.set_to(action.name);
     call.set_type(action.type);
     call.set_payload(action.payload);
+    if (!refusal.ok()) {
+      v1::ProcessCallAnswer answer = AnswerTo(call, refusal);
+      AddLetter(call, {}, answer);
+      *message.mutable_letter() = std::move(*answer.mutable_letter());
+    }
   } else if (action.kind == Outgoing::Action::Kind::kCancel) {
     message.set_cancelled_timer(action.name);
   } else if (timer == Timer::kFired) {

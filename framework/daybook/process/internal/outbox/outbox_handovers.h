@@ -30,7 +30,8 @@ class OutboxHandovers {
   OutboxHandovers(OutboxSetup& setup, runtime::Partition& log) : setup_(setup), log_(log) {}
   ~OutboxHandovers();
 
-  void Add(Ticket ticket, const OutboxWork& work, Timer timer);
+  // A call with a `refusal` becomes a dead letter.
+  void Add(Ticket ticket, const OutboxWork& work, Timer timer, const absl::Status& refusal);
   // Returns whether the process manager has, or will have, work of this aggregate.
   bool MayHold(const std::string& key) const;
   // Sends what can be sent, and returns the handovers that have become durable.

@@ -172,11 +172,11 @@ void OutboxLane::SetAlarm(Ticket ticket, Open& open, Timestamp at) {
   alarms_.emplace_hint(alarms_.end(), *open.alarm, ticket);
 }
 
-void OutboxLane::HandOver(Ticket ticket) {
+void OutboxLane::HandOver(Ticket ticket, const absl::Status& refusal) {
   Open& open = calls_.contains(ticket) ? calls_.at(ticket) : timers_.at(ticket);
   DAYBOOK_CHECK(open.stage != Stage::kHandingOver, "work is handed over once");
   using Timer = OutboxHandovers::Timer;
-  handovers_.Add(ticket, open.work, open.stage == Stage::kWaiting ? Timer::kPending : Timer::kFired);
+  handovers_.Add(ticket, open.work, open.stage == Stage::kWaiting ? Timer::kPending : Timer::kFired, refusal);
   Leave(ticket, open, Stage::kHandingOver);
   if (daybook::internal::SeededBug("cursor_before_handover")) Close(ticket);
 }
@@ -269,7 +269,12 @@ void OutboxLane::Fire(Ticket ticket, Open& open) {
   options.actor = setup_.code.category;
   options.correlation_id = std::move(cause.correlation_id);
   options.causation_id = std::move(cause.causation_id);
-  const auto done = [results = results_, ticket](const auto& outcome) { results->Put(ticket, outcome.status()); };
+  // After an unexpected rejection, the process manager sends the command again, and gets the same outcome.
+  const auto done = [results = results_, ticket, expected = setup_.code.expected_refusals](const auto& outcome) {
+    const bool is_letter =
+        outcome.ok() && outcome->rejection && std::ranges::count(expected, outcome->rejection->reason) == 0;
+    results->Put(ticket, is_letter ? absl::FailedPreconditionError("rejected") : outcome.status());
+  };
   const absl::Status sent =
       setup_.send ? setup_.send(StreamId(setup_.code.category, work.key), command, std::move(options), done)
                   : setup_.router.Execute(command, std::move(options), done);
@@ -332,7 +337,9 @@ void OutboxLane::FailCall(Ticket ticket, Open& open, const absl::Status& error) 
   const std::string& to = open.work.action.name;
   const RetryPolicy policy = setup_.desk.OptionsOf(to).retry.value_or(RetryPolicy());
   setup_.report.NoteCall(StreamId(setup_.code.category, open.work.key), to, error, policy);
-  if (!IsRetried(error, policy)) return Close(ticket);
+  if (!IsRetried(error, policy)) {
+    return std::ranges::count(setup_.code.expected_refusals, to) > 0 ? Close(ticket) : HandOver(ticket, error);
+  }
   Leave(ticket, open, Stage::kFailed);
   SetAlarm(ticket, open, TimeAfter(now_, std::min(PolicyDelay(policy, 0, error), kOpenTimeMax)));
 }

@@ -24,7 +24,8 @@
 namespace daybook::process::internal {
 
 // Runs an outbox on one partition, for one term of its leader. Calls and timers stay in memory, and the log gets only
-// two cursors. A failed call, and anything that is open for 30 seconds, is handed over to the outbox's process manager.
+// two cursors. Failed or refused work, and anything that is open for 30 seconds, is handed over to the outbox's process
+// manager.
 //
 // Thread safety: the runner's thread only.
 // Invariants:
@@ -74,7 +75,7 @@ class OutboxLane {
   // Removes the work from alarms_ and named_.
   void Leave(Ticket ticket, Open& open, Stage next);
   void SetAlarm(Ticket ticket, Open& open, Timestamp at);
-  void HandOver(Ticket ticket);
+  void HandOver(Ticket ticket, const absl::Status& refusal = {});
 
   void HandOverCancellation(OutboxWork&& work);
   void ChangeTimer(OutboxWork&& work);

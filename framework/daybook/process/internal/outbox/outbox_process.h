@@ -25,12 +25,14 @@ namespace daybook::process::internal {
 
 // The built-in process manager of an outbox, as an aggregate. Its events are those of every process manager, so the
 // runner and the console treat it like one. An instance has the key of its aggregate, and ends when it has no work.
-// An event's `state` has only the timers that it adds. An erasure has all, because a sweep clears the earlier states.
+// An event's `state` has only the timers and dead letters that it adds. An erasure has all, because a sweep clears the
+// earlier states.
 //
 // Invariants:
 //   1. Repeating the latest handovers of an instance, in their order, leaves it with the same timers.
-//   2. The state's timers and deadlines are sorted by name, and its commands and calls by id. So no step scans them,
-//      except for an erasure or a verdict.
+//   2. The state's timers and deadlines are sorted by name, and its commands, calls and dead letters by id. So no
+//      step scans them, except for an erasure or a verdict.
+//   3. No dead letter keeps personal values from before an erasure.
 struct HandedOverWork {
   using State = v1::ProcessState;
   using InstanceState = v1::OutboxState;
@@ -69,7 +71,9 @@ struct OutboxList {
   static constexpr absl::Duration kWriteInterval = absl::Milliseconds(50);
 
   static void On(const Recorded<v1::ProcessAdvanced>& recorded, ViewWriter& out) {
-    if (recorded.stream.category() == O::kCategory) Advance(recorded, /*lists_inputs=*/false, out);
+    if (recorded.stream.category() != O::kCategory) return;
+    Advance(recorded, /*lists_inputs=*/false, out);
+    AdvanceLetters(recorded, out);
   }
 };
 
@@ -90,6 +94,7 @@ struct OutboxCode {
   std::vector<std::string> ignored_types;  // the current event types that are not inputs
   // Folds the event into `state`, and calls On if it is an input. User code may throw.
   absl::Status (*apply)(const OutboxInput& input, runtime::internal::StateBox& state, Outgoing& out) = nullptr;
+  std::vector<std::string> expected_refusals = {};
 };
 
 template <class O, Aggregate A>
@@ -123,10 +128,13 @@ std::vector<std::string> IgnoredTypes(const std::variant<Inputs...>* /*inputs*/,
 
 template <class O, Aggregate A>
 OutboxCode OutboxCodeOf() {
-  return {std::string(O::kCategory), std::string(A::kCategory), runtime::internal::TypedOps<A>::TypeTag(),
+  return {std::string(O::kCategory),
+          std::string(A::kCategory),
+          runtime::internal::TypedOps<A>::TypeTag(),
           IgnoredTypes<O, A>(static_cast<const typename O::Input*>(nullptr),
                              static_cast<const typename A::Event*>(nullptr)),
-          &ApplyToOutbox<O, A>};
+          &ApplyToOutbox<O, A>,
+          daybook::internal::ExpectedRefusalsOf<O>()};
 }
 
 }  // namespace daybook::process::internal

@@ -177,6 +177,11 @@ void ProcessRunner::Impl::TakeCallResult(Result result) {
   found->second.call.unanswered = std::move(result.unanswered);
   const std::string process_key(internal::ReadProcessKey(found->second.call.row_value));
   if (result.status.ok() && result.answer) {
+    auto& answer = std::get<v1::ProcessCallAnswer>(*result.answer);
+    if (v1::TodoCall todo;
+        kind.outbox != nullptr && answer.has_failure() && todo.ParseFromString(found->second.call.row_value)) {
+      internal::AddLetter(std::move(*todo.mutable_call()), kind.outbox->code.expected_refusals, answer);
+    }
     return Give(kind, Side::kCalls, result.turn, process_key, result.turn, *std::move(result.answer));
   }
   if (is_ending) return;

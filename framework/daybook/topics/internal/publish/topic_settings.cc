@@ -7,7 +7,6 @@
 #include "daybook/base/config.h"
 #include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter_replay.h"
 #include "daybook/topics/internal/publish/forget_positions.h"
 #include "daybook/topics/internal/publish/recovery.h"
 #include "daybook/topics/kafka_settings.h"
@@ -29,28 +28,11 @@ DAYBOOK_FLAG(std::string, dead_letter_retention, "Topics", "",
              "how long the dead-letter topics keep their records, handled or not, such as 21d, or forever; empty = "
              "forever, but a service with personal data must choose");
 
-DAYBOOK_FLAG(
-    std::string, replay_dead_letters, "Instead of serving", "",
-    "resend the dead letters of this command topic, unless there is a later command for the same aggregate, then exit; "
-    "with gateway_only, the dead letters of this captured topic");
 DAYBOOK_FLAG(bool, recover_from_topics, "Instead of serving", false,
              "append the events that the event topics have and the log lacks, as after a restore, then exit");
 
 namespace daybook::topics::internal {
 namespace {
-
-constexpr absl::Duration kReplayTimeout = absl::Minutes(10);
-
-absl::Status Replay(const TopicSettings& settings, std::ostream& out) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto bus, bus::OpenKafkaBus(settings.kafka));
-  DAYBOOK_ASSIGN_OR_RETURN(const bus::ReplayReport report,
-                           bus::ReplayDeadLetters(*bus, settings.replay_dead_letters, kReplayTimeout));
-  out << report.sent << " dead letters resent; skipped: " << report.overtaken
-      << " with a later command for the same aggregate, " << report.without_key << " without a key";
-  if (report.handled > 0) out << ", " << report.handled << " that were resent or discarded individually";
-  out << '\n';
-  return absl::OkStatus();
-}
 
 absl::Status Recover(const TopicSettings& settings, const App& app, const app::Settings& service, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto bus, bus::OpenKafkaBus(settings.kafka));
@@ -65,11 +47,7 @@ absl::Status Recover(const TopicSettings& settings, const App& app, const app::S
 
 absl::StatusOr<TopicSettings> ReadTopicSettings(ServiceTopics service) {
   TopicSettings settings;
-  settings.replay_dead_letters = FlagValue(FLAGS_replay_dead_letters);
   settings.recover_from_topics = FlagValue(FLAGS_recover_from_topics);
-  if (settings.recover_from_topics && !settings.replay_dead_letters.empty()) {
-    return absl::InvalidArgumentError("--recover_from_topics and --replay_dead_letters cannot be used together");
-  }
   DAYBOOK_ASSIGN_OR_RETURN(settings.kafka, ReadKafkaSettings(service.name));
   DAYBOOK_ASSIGN_OR_RETURN(settings.role.writes, ReadWritesSettings());
   settings.role.upstream_admin = FlagValue(FLAGS_upstream_admin);
@@ -104,7 +82,6 @@ std::vector<app::internal::TopicWriter::Retention> UnchosenRetentions(const Topi
 
 std::optional<absl::Status> RunTopicTask(const TopicSettings& settings, const App& app, const app::Settings& service,
                                          std::ostream& out) {
-  if (!settings.replay_dead_letters.empty()) return Replay(settings, out);
   if (settings.recover_from_topics) return Recover(settings, app, service, out);
   return std::nullopt;
 }

@@ -18,7 +18,6 @@ namespace daybook::topics::internal {
 struct TopicSettings {
   CommandRoleOptions role;
   bus::KafkaOptions kafka;
-  std::string replay_dead_letters;
   bool recover_from_topics = false;
 };
 
@@ -28,7 +27,7 @@ absl::StatusOr<TopicSettings> ReadTopicSettings(ServiceTopics service);
 // Returns the retentions of the enabled stages that no setting gives.
 std::vector<app::internal::TopicWriter::Retention> UnchosenRetentions(const TopicStagesOptions& stages);
 
-// Runs --replay_dead_letters or --recover_from_topics, and prints the result. Returns nullopt if neither is set.
+// Runs --recover_from_topics, and prints the result. Returns nullopt if it is not set.
 std::optional<absl::Status> RunTopicTask(const TopicSettings& settings, const App& app, const app::Settings& service,
                                          std::ostream& out);
 

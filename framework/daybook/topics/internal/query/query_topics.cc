@@ -3,12 +3,13 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter_topics.h"
-#include "daybook/bus/dead_letter_writer.h"
+#include "daybook/bus/internal/dead_letter_sender.h"
 #include "daybook/bus/topic_event_source.h"
 #include "daybook/topics/internal/query/refilled_events.h"
 #include "daybook/topics/internal/topic_copies.h"
@@ -23,7 +24,7 @@ struct TopicInput {
     return static_cast<double>(sum);
   }
 
-  std::unique_ptr<bus::DeadLetterWriter> letters;
+  std::optional<bus::internal::DeadLetterSender> letters;
   std::list<bus::TopicEventSource> sources;
 };
 
@@ -34,10 +35,10 @@ absl::Status ExposeTopics(const QueryRoleOptions& options, bus::Bus& bus, const 
   metrics.AddCallback("topic_dead_letters", "Records that were not events, skipped since the start", {},
                       [&input] { return input.Sum(&bus::TopicEventSource::foreign); });
   metrics.AddCallback("topic_dead_letters_waiting", "Dead letters that are not on their topic yet", {},
-                      [&input] { return static_cast<double>(input.letters->stats().waiting); });
+                      [&input] { return static_cast<double>(input.letters->state().waiting); });
   metrics.AddCallback("topic_dead_letters_given_up",
                       "Dead letters dropped since the start, because too many were waiting", {},
-                      [&input] { return static_cast<double>(input.letters->stats().given_up); });
+                      [&input] { return static_cast<double>(input.letters->state().given_up); });
   bus::DeadLetterTopicsOptions letters;
   letters.name = options.program;
   letters.topics = options.events_topics;
@@ -58,8 +59,7 @@ absl::StatusOr<std::vector<projection::EventSource*>> OpenTopicSources(const Que
                                                                        FollowedHistory& history,
                                                                        CommandServiceWatch* watch, app::Host& host) {
   TopicInput& input = host.Keep(std::make_unique<TopicInput>());
-  DAYBOOK_ASSIGN_OR_RETURN(
-      input.letters, bus::DeadLetterWriter::Start({.name = options.program, .topics = options.events_topics}, bus));
+  input.letters.emplace(bus::internal::DeadLetterSender::Options{options.program, options.events_topics}, bus);
   std::vector<projection::EventSource*> sources;
   for (std::uint32_t i = 0; i < partitions; ++i) {
     bus::TopicEventSourceOptions source;
@@ -68,7 +68,7 @@ absl::StatusOr<std::vector<projection::EventSource*>> OpenTopicSources(const Que
     source.partitions = static_cast<std::uint32_t>(partitions);
     source.name = "query";
     source.on_foreign = [&input](const bus::Record& record, const absl::Status& why) {
-      input.letters->Write(record, why);
+      input.letters->SendOnce(record, why);
     };
     source.on_timelines = [&history, i](std::string_view timelines) {
       return history.FromTopics(PartitionId(i), timelines);

@@ -19,7 +19,7 @@ DAYBOOK_FLAG(std::string, uri, "MongoDB", "", "the connection string of the repl
 DAYBOOK_FLAG(std::string, password_file, "MongoDB", "", "a file with the password of the user in --uri");
 DAYBOOK_FLAG(std::string, collection, "MongoDB", "", "the collection to watch, as DATABASE.COLLECTION");
 DAYBOOK_FLAG(std::string, outbox_database, "MongoDB", "daybook_outbox", "the database that holds the outbox");
-DAYBOOK_FLAG(absl::Duration, keep, "MongoDB", absl::Hours(168), "how long sent events can be republished, such as 72h");
+DAYBOOK_FLAG(std::string, keep, "MongoDB", "168h", "how long sent events can be republished, such as 72h");
 DAYBOOK_FLAG(bool, wait_for_backfill, "MongoDB", false,
              "after lost history, stay ready and wait instead of exiting; for a sidecar in its service's pod");
 DAYBOOK_FLAG(std::string, entity, "Events", "", "the prefix of types and subjects, such as quote");
@@ -139,6 +139,14 @@ absl::StatusOr<EventFormat> ReadFormat(const Collection& collection) {
   return format;
 }
 
+absl::StatusOr<absl::Duration> ReadKeep() {
+  const std::string text = Trimmed(FLAGS_keep);
+  const bool may_mean_months = text.ends_with('m') && text.find('h') == std::string::npos;
+  if (absl::Duration keep; !may_mean_months && absl::ParseDuration(text, &keep)) return keep;
+  return absl::InvalidArgumentError(
+      "--keep must be in hours or seconds, such as 72h. The unit m could mean months or minutes");
+}
+
 absl::StatusOr<daybook::Timestamp> ReadSince() {
   if (const auto time = ParseTime(Trimmed(FLAGS_since))) return daybook::FromAbslTime(*time);
   return absl::InvalidArgumentError("--since must be a date or a time, such as 2026-03-01 or 2026-03-01T09:30:00Z");
@@ -148,12 +156,13 @@ absl::StatusOr<daybook::Timestamp> ReadSince() {
 
 absl::StatusOr<Settings> ReadSettings(Command command) {
   const std::pair<std::string, std::string> names = absl::StrSplit(Trimmed(FLAGS_collection), absl::MaxSplits('.', 1));
+  DAYBOOK_ASSIGN_OR_RETURN(const absl::Duration keep, ReadKeep());
   Settings s{.collection = {names.first, names.second},
              .outbox = {Trimmed(FLAGS_outbox_database), Trimmed(FLAGS_collection)},
              .change_format = FlagValue(FLAGS_change_format),
              .revert_format = FlagValue(FLAGS_revert_format),
              .wait_for_backfill = FlagValue(FLAGS_wait_for_backfill),
-             .keep = FlagValue(FLAGS_keep),
+             .keep = keep,
              .topic = Trimmed(FLAGS_topic),
              .event_bytes_max = FlagValue(FLAGS_event_bytes_max),
              .session_timeout = FlagValue(FLAGS_session_timeout),

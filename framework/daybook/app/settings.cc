@@ -1,7 +1,10 @@
 #include "daybook/app/settings.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "daybook/base/config.h"
+#include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/partition_set.h"
 
@@ -17,7 +20,7 @@ DAYBOOK_FLAG(bool, wait_for_data, "Data", false,
 DAYBOOK_FLAG(double, process_inline_share, "Data", 1,
              "fraction of events that process managers may handle in the event's own commit; 0 = never");
 DAYBOOK_FLAG(
-    absl::Duration, outcome_retention, "Data", absl::Hours(168),
+    std::string, outcome_retention, "Data", "168h",
     "how long outcomes are kept for deduplication: within this time, a retried command gets the same response");
 DAYBOOK_FLAG(std::vector<std::string>, accept_schema_changes, "Data", {},
              "changes that you intend although they refuse the start, by the names in that refusal; needed once");
@@ -67,10 +70,9 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   settings.must_exist = FlagValue(FLAGS_must_exist);
   settings.continuous_backup = FlagValue(FLAGS_continuous_backup);
   settings.wait_for_data = FlagValue(FLAGS_wait_for_data);
-  settings.outcome_retention = FlagValue(FLAGS_outcome_retention);
-  if (settings.outcome_retention <= absl::ZeroDuration()) {
-    return absl::InvalidArgumentError("--outcome_retention must be positive");
-  }
+  DAYBOOK_ASSIGN_OR_RETURN(const absl::Duration outcome_retention,
+                           daybook::internal::ParseRetention("outcome_retention", FlagValue(FLAGS_outcome_retention)));
+  settings.outcome_retention = std::min(outcome_retention, daybook::internal::kRetentionMax);
   settings.process_inline_share = FlagValue(FLAGS_process_inline_share);
   if (!(settings.process_inline_share >= 0 && settings.process_inline_share <= 1)) {
     return absl::InvalidArgumentError(

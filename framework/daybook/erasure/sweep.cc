@@ -132,7 +132,7 @@ class SweepExtension final : public app::Extension, public app::internal::Erasur
 absl::StatusOr<absl::Duration> ParseSweepInterval(const std::string& text) {
   if (text.empty()) return SweepOptions().interval;
   if (text == "never") return absl::InfiniteDuration();
-  absl::StatusOr<absl::Duration> interval = daybook::internal::ParseRetention("erasure_sweep", text);
+  absl::StatusOr<absl::Duration> interval = daybook::internal::ParseInterval("erasure_sweep", text);
   if (interval.ok() && *interval != absl::InfiniteDuration()) return interval;
   return absl::InvalidArgumentError(absl::StrCat(
       "--erasure_sweep must be whole days such as 7d, a time from 1s such as 36h, or never, not \"", text, "\""));

@@ -67,7 +67,7 @@ SHARED_INTERNAL = {
     "daybook/base/internal/environment.h": {"http", "tool", "app"},
     "daybook/base/internal/hex.h": {"codec", "store", "cdc", "postgres", "capture"},
     "daybook/base/internal/json_doubles.h": {"app", "tool"},
-    "daybook/base/internal/parse_retention.h": {"bus", "erasure", "topics", "tool"},
+    "daybook/base/internal/parse_retention.h": {"app", "bus", "erasure", "topics", "tool"},
     "daybook/base/internal/periodic_task.h": {
         "store", "runtime", "bus", "cluster", "app", "subscriptions", "erasure", "auth", "topics", "capture",
         "console",
@@ -77,6 +77,7 @@ SHARED_INTERNAL = {
     "daybook/base/internal/seeded_bugs.h": {
         "store", "runtime", "projection", "bus", "process", "cluster", "erasure", "postgres", "testing",
     },
+    "daybook/base/internal/size_limit.h": {"capture", "runtime", "bus"},
     "daybook/base/internal/text_file.h": {"codec", "store", "cluster", "erasure", "auth", "topics", "tool", "app"},
     "daybook/base/internal/trace_context.h": {"process", "grpc", "http", "observe", "app", "subscriptions"},
     "daybook/base/internal/wait.h": {

@@ -5,7 +5,7 @@
 
 namespace daybook::internal {
 
-absl::StatusOr<absl::Duration> ParseRetention(const std::string& setting, const std::string& text) {
+absl::StatusOr<absl::Duration> ParseInterval(const std::string& setting, const std::string& text) {
   if (text.empty() || text == "forever") return absl::InfiniteDuration();
   absl::Duration retention;
   if (int days = 0; text.ends_with('d') && absl::SimpleAtoi(text.substr(0, text.size() - 1), &days)) {
@@ -17,6 +17,15 @@ absl::StatusOr<absl::Duration> ParseRetention(const std::string& setting, const 
   return absl::InvalidArgumentError(absl::StrCat("--", setting,
                                                  " must be a time from 1s to 36500d, such as 21d, not \"", text,
                                                  "\". With forever, nothing expires"));
+}
+
+absl::StatusOr<absl::Duration> ParseRetention(const std::string& setting, const std::string& text) {
+  if (double number = 0; text.ends_with('m') && absl::SimpleAtod(text.substr(0, text.size() - 1), &number)) {
+    return absl::InvalidArgumentError(absl::StrCat("--", setting, "=", text,
+                                                   " could mean months or minutes, and it deletes data. Give it in "
+                                                   "days, hours or seconds, such as 180d for six months"));
+  }
+  return ParseInterval(setting, text);
 }
 
 }  // namespace daybook::internal

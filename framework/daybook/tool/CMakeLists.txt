@@ -38,7 +38,8 @@ add_library(daybook_tool_parts STATIC
   restore_folder.cc restore_folder.h restored_register.cc restored_register.h
   repository/restore_plan.cc repository/restore_plan.h repository/scratch_folder.cc repository/scratch_folder.h
   repository/segment.cc repository/segment.h repository/stored_register.cc repository/stored_register.h
-  repository/upload.cc repository/upload.h
+  repository/upload.cc repository/upload.h repository/forks.cc repository/forks.h repository/recorded_times.cc
+  repository/recorded_times.h
   sagas_command.cc sagas_command.h terminal_text.cc terminal_text.h
   prune_missing_command.cc prune_missing_command.h state_command.cc state_command.h stored_models.cc stored_models.h
   subcommand.cc subcommand.h template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)

@@ -141,7 +141,7 @@ absl::Status WriteBackup(const DataSource& source, const FoundBackup* last, Back
 }  // namespace
 
 absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, const fs::path& to,
-                                  std::optional<std::uint64_t> keep) {
+                                  std::optional<std::uint64_t> keep, IfInconsistent if_inconsistent) {
   DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(source.stores(), name));
   const fs::path folder = fs::weakly_canonical(fs::absolute(to));
   DAYBOOK_RETURN_IF_ERROR(CheckIsOutside(source, to));
@@ -168,6 +168,7 @@ absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, c
 
   const std::vector<FoundBackup> earlier = BackupsIn(folder);
   DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(next, kind, earlier));
+  DAYBOOK_RETURN_IF_ERROR(CheckIsConsistent(next, if_inconsistent, "It was not stored."));
   absl::StatusOr<EarlierBackups> split = SplitByHistory(next, earlier);
   if (absl::IsDataLoss(split.status())) return SourceIsDamaged(split.status().message());
   DAYBOOK_RETURN_IF_ERROR(split.status());

@@ -27,10 +27,12 @@ struct Backup {
 // left, including the new one. The last consistent backup is kept in addition.
 // If the backup fails, nothing is left of it, and none is removed.
 //   kFailedPrecondition   `to` is inside the source, or another backup is being written there; or the logs lack events
-//                         that the source's read models, its history file or the newest backup have
+//                         that the source's read models, its history file or the newest backup have; or as
+//                         CheckIsConsistent
 //   kDataLoss             a store cannot be opened, or a table that no earlier backup has is damaged
 absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, const std::filesystem::path& to,
-                                  std::optional<std::uint64_t> keep);
+                                  std::optional<std::uint64_t> keep,
+                                  IfInconsistent if_inconsistent = IfInconsistent::kRefuse);
 
 // Copies a backup to `into`, which is empty, missing, or holds an unfinished restore. The whole backup is read first,
 // and nothing is copied unless it is sound. After an error, only the mark of RestoreFolder is left. `erasure_register`

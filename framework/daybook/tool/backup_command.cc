@@ -5,6 +5,7 @@
 #include <csignal>
 #include <cstdint>
 #include <filesystem>
+#include <iostream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,6 +23,7 @@
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/backup.h"
 #include "daybook/tool/backup_report.h"
+#include "daybook/tool/backup_source.h"
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/progress.h"
 #include "daybook/tool/repository/follower.h"
@@ -47,22 +49,23 @@ once. It is rclone:REMOTE:PATH for object storage, or a folder that --init has p
 The backup holds every command that was acknowledged before its time. Files that have not changed since the last backup
 are not copied again. Run it on the machine of the service, as its user or as root.
 
-In a cluster, back up a running instance that reaches Kafka. Any other backup of several partitions is still made, but
-is marked as possibly inconsistent. An instance with --copies must be running, and gets the other partitions from its
-peers.
+In a cluster, back up a running instance that reaches Kafka. Any other backup of several partitions is possibly
+inconsistent, and is refused. An instance with --copies must be running, and gets the other partitions from its peers.
 
 It refuses a log that lacks events of its read models or of the newest backup, unless it was restored or promoted. Give
 each service a folder or repository of its own.
 
-  --keep=NUMBER   afterwards, remove the oldest backups until this many are left. Backups with data that the new one
-                  lacks are kept, and do not count. The last consistent backup is never removed
-  --json          print the result as JSON
+  --keep=NUMBER           afterwards, remove the oldest backups until this many are left. Backups with data that the new
+                          one lacks are kept, and do not count. The last consistent backup is never removed
+  --accept_inconsistent   store a possibly inconsistent backup
+  --json                  print the result as JSON
 
 For a repository:
 
   --init                    create the repository. Use it only once: a wrong encryption password looks like a new bucket
-  --keep_for=TIME           remove what no restore within this time needs, such as 7d; at least a day is kept
+  --keep_for=TIME           remove what no restore within this time needs, such as 7d; the minimum is 1d
   --accept_timeline=ID      continue the repository with a service that was restored or promoted
+  --supersede=SPAN          continue the repository with this service, after a copy of it has written that span
   --erasure_register=FILE   read the service's erasure register here, instead of in its data directory
   --full                    upload every file again, for example after daybook verify has found damage
   --follow                  keep running, and upload commits every few seconds. The service must be a single instance
@@ -100,7 +103,7 @@ void PrintBackup(const Backup& made, const std::string& catch_up_error, const Ar
   }
   if (!catch_up_error.empty())
     out << "Warning: the backup did not catch up with the journal: " << catch_up_error << "\n";
-  if (!IsConsistent(made.backup)) WarnOfInconsistency(made.backup, out);
+  if (!IsConsistent(made.backup)) out << "  possibly inconsistent\n";
 }
 
 absl::Status RefuseOptions(const Arguments& call, std::initializer_list<const char*> options, const char* why) {
@@ -111,13 +114,15 @@ absl::Status RefuseOptions(const Arguments& call, std::initializer_list<const ch
 }
 
 absl::Status BackUpToFolder(const Arguments& call, std::ostream& out) {
-  DAYBOOK_RETURN_IF_ERROR(RefuseOptions(call, {"keep_for", "accept_timeline", "erasure_register", "full"},
+  DAYBOOK_RETURN_IF_ERROR(RefuseOptions(call, {"keep_for", "accept_timeline", "supersede", "erasure_register", "full"},
                                         "needs a repository. To create one in an empty folder, add --init"));
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::uint64_t> keep, call.Number("keep", 1));
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source, DataSource::Open(call.words()[0]));
   DAYBOOK_ASSIGN_OR_RETURN(const std::string catch_up_error, source->CatchUp());
-  DAYBOOK_ASSIGN_OR_RETURN(const Backup made, MakeBackup(*source, call.words()[0], call.words()[1], keep));
-  PrintBackup(made, catch_up_error, call, out);
+  const absl::StatusOr<Backup> made =
+      MakeBackup(*source, call.words()[0], call.words()[1], keep, IfInconsistentIn(call));
+  DAYBOOK_RETURN_IF_ERROR(WithCatchUpError(made.status(), catch_up_error));
+  PrintBackup(*made, catch_up_error, call, out);
   return absl::OkStatus();
 }
 
@@ -125,7 +130,15 @@ absl::StatusOr<absl::Duration> IntervalOf(const Arguments& call, const char* opt
   const std::optional<std::string> text = call.Value(option);
   if (!text) return otherwise;
   if (absl::Duration time; absl::ParseDuration(*text, &time) && time > absl::ZeroDuration()) return time;
-  return daybook::internal::ParseRetention(option, *text);
+  return daybook::internal::ParseInterval(option, *text);
+}
+
+absl::StatusOr<absl::Duration> KeepForOf(const Arguments& call) {
+  const std::string text = call.Value("keep_for").value_or("forever");
+  DAYBOOK_ASSIGN_OR_RETURN(const absl::Duration keep_for, daybook::internal::ParseRetention("keep_for", text));
+  if (keep_for >= kKeepForMin) return keep_for;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--keep_for=", text, " is too short, because a running restore may still need older backups. Give 1d or more"));
 }
 
 absl::StatusOr<FollowOptions> RepositoryOptionsOf(const Arguments& call) {
@@ -134,10 +147,12 @@ absl::StatusOr<FollowOptions> RepositoryOptionsOf(const Arguments& call) {
   if (call.Has("init")) options.if_empty = Repository::IfEmpty::kCreate;
   options.upload = {.service = call.words()[0],
                     .accept_timeline = call.Value("accept_timeline").value_or(""),
+                    .supersede = call.Value("supersede").value_or(""),
                     .erasure_register = call.Value("erasure_register").value_or(""),
-                    .reuses_files = !call.Has("full")};
+                    .reuses_files = !call.Has("full"),
+                    .if_inconsistent = IfInconsistentIn(call)};
   options.retries_refusals = call.Has("retry_refusals");
-  DAYBOOK_ASSIGN_OR_RETURN(options.keep_for, IntervalOf(call, "keep_for", options.keep_for));
+  DAYBOOK_ASSIGN_OR_RETURN(options.keep_for, KeepForOf(call));
   DAYBOOK_ASSIGN_OR_RETURN(options.base_every, IntervalOf(call, "base_every", options.base_every));
   DAYBOOK_ASSIGN_OR_RETURN(options.upload_every, IntervalOf(call, "upload_every", options.upload_every));
   return options;
@@ -148,11 +163,11 @@ absl::Status BackUpToRepository(const Arguments& call, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(const Repository repository, Repository::Open(options.repository, options.if_empty));
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Upload> upload, Upload::Prepare(repository, options.upload));
   DAYBOOK_ASSIGN_OR_RETURN(Backup made, upload->Finish());
-  const std::string live_chain = upload->place().value_or(store::internal::ChainPlace()).chain;
-  const absl::StatusOr<std::size_t> removed = Prune(repository, {options.keep_for, Clock::System().Now(), live_chain});
-  made.removed = removed.value_or(0);
+  const absl::StatusOr<Pruned> pruned = Prune(repository, options.keep_for, upload->present());
+  if (pruned.ok()) made.removed = pruned->removed;
   PrintBackup(made, upload->catch_up_error(), call, out);
-  return removed.status();
+  if (pruned.ok() && !pruned->note.empty()) (call.Has("json") ? std::cerr : out) << pruned->note << "\n";
+  return pruned.status();
 }
 
 std::atomic<bool> is_asked_to_stop = false;
@@ -185,7 +200,7 @@ absl::Status RunBackup(const std::vector<std::string>& arguments, std::ostream& 
       const Arguments call,
       Arguments::Parse("backup", arguments,
                        {"keep=", "json", "init", "keep_for=", "accept_timeline=", "erasure_register=", "full", "follow",
-                        "base_every=", "upload_every=", "retry_refusals"}));
+                        "base_every=", "upload_every=", "retry_refusals", "supersede=", "accept_inconsistent"}));
   if (call.words().size() != 2) {
     return absl::InvalidArgumentError(
         "name a service and a folder for the backup, as in: daybook backup 127.0.0.1:9091 /backup/payees");

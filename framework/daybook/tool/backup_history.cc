@@ -53,16 +53,6 @@ bool DescendsFrom(const BackupList& list, TimelineId timeline) {
          });
 }
 
-// Whether the logs begin with the same events.
-bool HaveSameOrigin(const BackupList& one, const BackupList& other) {
-  if (one.logs.size() != other.logs.size()) return false;
-  bool is_shared = false;
-  for (std::size_t i = 0; i < one.logs.size(); ++i) {
-    is_shared = is_shared || (one.logs[i].last > 0 && one.logs[i].first_mark == other.logs[i].first_mark);
-  }
-  return is_shared;
-}
-
 // Whether, in each partition, the longer log continues the shorter one.
 absl::StatusOr<bool> HaveSameHistory(const FoundBackup& one, const FoundBackup& other) {
   if (one.list.logs.size() != other.list.logs.size()) return false;
@@ -182,6 +172,15 @@ absl::Status CheckTimeline(const FoundBackup& next, SourceKind kind, const Found
 }
 
 }  // namespace
+
+bool HaveSameOrigin(const BackupList& one, const BackupList& other) {
+  if (one.logs.size() != other.logs.size()) return false;
+  bool is_shared = false;
+  for (std::size_t i = 0; i < one.logs.size(); ++i) {
+    is_shared = is_shared || (one.logs[i].last > 0 && one.logs[i].first_mark == other.logs[i].first_mark);
+  }
+  return is_shared;
+}
 
 absl::Status AddMarks(FoundBackup& backup) {
   BackupList& list = backup.list;

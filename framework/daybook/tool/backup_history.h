@@ -21,6 +21,9 @@ namespace daybook::tool {
 // Computes the marks from the stores in `backup.path`, unless its list has them. kDataLoss: a store is damaged.
 absl::Status AddMarks(FoundBackup& backup);
 
+// Whether the logs begin with the same events.
+bool HaveSameOrigin(const BackupList& one, const BackupList& other);
+
 // Of the backups with the same history as the last one, the one with the most events. Precondition: there is one.
 FoundBackup NewestOf(std::vector<FoundBackup> backups);
 

@@ -52,6 +52,8 @@ struct BackupList {
   std::optional<store::internal::ChainPlace> chain = std::nullopt;  // set for the base of a continuous backup
   std::string erasure_register = {};                                // the service's path for it; "" = it has none
   std::uint64_t erasures = 0;                                       // entries of the repository's register
+  std::vector<std::string> supersedes = {};  // the last manifests of the spans that an operator has rejected
+  bool is_contested = false;  // its process was still running when a copy of the service took over the repository
 
   std::uint64_t bytes() const;
   std::uint64_t events() const;
@@ -80,7 +82,10 @@ std::vector<FoundBackup> BackupsIn(const std::filesystem::path& folder);
 
 // Whether all its partitions are known to show the same moment. It opens the logs if the list does not say.
 bool IsConsistent(const FoundBackup& backup);
-// Returns the path of the last such backup, or an empty one.
+// kFailedPrecondition if it is not, unless the operator has accepted that. `outcome` is a sentence.
+enum class IfInconsistent : std::uint8_t { kRefuse, kAccept };
+absl::Status CheckIsConsistent(const FoundBackup& backup, IfInconsistent if_inconsistent, const std::string& outcome);
+// Returns the path of the last consistent backup, or an empty one.
 std::filesystem::path LastConsistent(const std::vector<FoundBackup>& backups);
 
 // The backup that `name` means: itself, or the newest in this folder (backup_history.h). kNotFound says what is
@@ -88,6 +93,7 @@ std::filesystem::path LastConsistent(const std::vector<FoundBackup>& backups);
 absl::StatusOr<FoundBackup> FindBackup(const std::filesystem::path& name);
 
 // The newest backup in a folder that was taken by `time`. kNotFound: all are younger. kDataLoss: as above.
+// kFailedPrecondition: the clock was set back past `time`, so the backups' times do not say which one that is.
 absl::StatusOr<FoundBackup> FindBackupBefore(const std::filesystem::path& folder, Timestamp time);
 
 // kDataLoss if restoring the backup would write outside the new directory.

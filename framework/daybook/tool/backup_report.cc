@@ -1,9 +1,6 @@
 #include "daybook/tool/backup_report.h"
 
 #include <boost/json.hpp>
-#include <filesystem>
-
-#include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::tool {
 
@@ -13,12 +10,8 @@ boost::json::array LogsOf(const BackupList& list) {
   return logs;
 }
 
-void WarnOfInconsistency(const FoundBackup& backup, std::ostream& out) {
-  out << "Warning: this backup is " << store::internal::kPossiblyInconsistent
-      << ".\nIt is safe for an instance that rejoins its cluster. For --leave_cluster or --cluster_import, use ";
-  const std::filesystem::path other = LastConsistent(BackupsIn(std::filesystem::absolute(backup.path).parent_path()));
-  if (!other.empty()) out << other.string() << ", or ";
-  out << "a new backup of a running, upgraded instance that reaches Kafka.\n";
+IfInconsistent IfInconsistentIn(const Arguments& call) {
+  return call.Has("accept_inconsistent") ? IfInconsistent::kAccept : IfInconsistent::kRefuse;
 }
 
 }  // namespace daybook::tool

@@ -163,6 +163,12 @@ absl::StatusOr<std::vector<BackedUpFile>> CopyDeadLetters(const DataSource& sour
   return letters;
 }
 
+absl::Status WithCatchUpError(const absl::Status& status, const std::string& catch_up_error) {
+  if (!absl::IsFailedPrecondition(status) || catch_up_error.empty()) return status;
+  return absl::FailedPreconditionError(
+      absl::StrCat("the instance did not catch up with the journal (", catch_up_error, "), and ", status.message()));
+}
+
 std::string OrderedAt(const std::string& taken_at, const std::vector<FoundBackup>& earlier) {
   if (earlier.empty() || earlier.back().list.ordered_at < taken_at) return taken_at;
   const absl::StatusOr<Timestamp> last = ParseTimestamp(earlier.back().list.ordered_at);

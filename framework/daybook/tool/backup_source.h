@@ -39,6 +39,9 @@ absl::Status SourceIsDamaged(absl::string_view damage);
 // A checkpoint has only stores, so this copies the service's dead letters into `to`. Returns them with checksums.
 absl::StatusOr<std::vector<BackedUpFile>> CopyDeadLetters(const DataSource& source, const std::filesystem::path& to);
 
+// Adds the result of DataSource::CatchUp to a refusal, which it may have caused.
+absl::Status WithCatchUpError(const absl::Status& status, const std::string& catch_up_error);
+
 // Returns BackupList::ordered_at for a backup that follows `earlier`.
 std::string OrderedAt(const std::string& taken_at, const std::vector<FoundBackup>& earlier);
 

@@ -17,6 +17,7 @@
 #include "daybook/tool/backup.h"
 #include "daybook/tool/backup_command.h"
 #include "daybook/tool/backup_report.h"
+#include "daybook/tool/repository/recorded_times.h"
 #include "daybook/tool/repository/restore.h"
 
 namespace daybook::tool {
@@ -43,7 +44,10 @@ Erased data does not return. The restored erasure register gets the entries of a
 and of the service's data directories beside DIRECTORY, such as one that you have moved aside.
 
   --before=TIME             consider only the backups from before this time. A continuous backup stops at the last
-                            commit before it, and refuses a time that it does not cover
+                            commit before it, and refuses a time that it does not cover or that a clock step has
+                            made ambiguous
+  --span=NAME               use this span of a repository, and trust its times. An error names the spans to choose from
+  --accept_inconsistent     restore a cluster's backup whose partitions may be from different moments
   --erasure_register=FILE   another register of the service. It and the restored one get each other's entries. A
                             repository requires it if the service has this setting
   --skip=OBJECT,…           ignore these damaged objects of a repository, as an error has advised
@@ -70,14 +74,18 @@ absl::StatusOr<Restored> RestoreFromFolder(const Arguments& call) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<Timestamp> before, TimeToRestore(call));
   DAYBOOK_ASSIGN_OR_RETURN(FoundBackup backup, before ? FindBackupBefore(name, *before) : FindBackup(name));
   if (call.Has("skip")) return absl::InvalidArgumentError(name + " is not a repository, so --skip does not apply");
+  if (call.Has("span")) return absl::InvalidArgumentError(name + " is not a repository, so --span does not apply");
+  DAYBOOK_RETURN_IF_ERROR(CheckIsConsistent(backup, IfInconsistentIn(call), "Nothing was restored."));
   DAYBOOK_RETURN_IF_ERROR(RestoreBackup(backup, call.words()[1], call.Value("erasure_register").value_or("")));
   const Timestamp until = ParseTimestamp(backup.list.taken_at).value_or(Timestamp());
-  return Restored{std::move(backup), until};
+  return Restored{std::move(backup), until, IsInFuture(until)};
 }
 
 absl::StatusOr<Restored> RestoreAsCalled(const Arguments& call) {
   if (!Repository::IsNamedBy(call.words()[0])) return RestoreFromFolder(call);
   RestoreOptions options = {.erasure_register = call.Value("erasure_register").value_or("")};
+  options.span = call.Value("span").value_or("");
+  options.if_inconsistent = IfInconsistentIn(call);
   options.skipped = absl::StrSplit(call.Value("skip").value_or(""), ',', absl::SkipEmpty());
   DAYBOOK_ASSIGN_OR_RETURN(options.before, TimeToRestore(call));
   DAYBOOK_ASSIGN_OR_RETURN(const Repository repository, Repository::Open(call.words()[0]));
@@ -91,8 +99,10 @@ std::size_t CountLaterErasures(const std::string& directory, Timestamp until) {
 }
 
 absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream& out) {
-  DAYBOOK_ASSIGN_OR_RETURN(const Arguments call,
-                           Arguments::Parse("restore", arguments, {"before=", "json", "erasure_register=", "skip="}));
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const Arguments call,
+      Arguments::Parse("restore", arguments,
+                       {"before=", "json", "erasure_register=", "skip=", "span=", "accept_inconsistent"}));
   if (call.words().size() != 2) {
     return absl::InvalidArgumentError(
         "name a backup and an empty directory, as in: daybook restore /backup/payees /var/lib/payees");
@@ -106,13 +116,19 @@ absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream&
                                                       {"backup", backup.path.string()},
                                                       {"taken_at", backup.list.taken_at},
                                                       {"restored_until", FormatTimestamp(restored.until)},
+                                                      {"time_is_doubtful", restored.is_time_doubtful},
                                                       {"consistent", is_consistent},
                                                       {"logs", LogsOf(backup.list)}})
         << "\n";
     return absl::OkStatus();
   }
   out << backup.path.string() << " is restored: " << backup.list.Describe();
-  if (is_consistent) out << ", everything acknowledged before " << FormatTimestamp(restored.until);
+  if (is_consistent) {
+    out << (restored.is_time_doubtful ? ", up to when a doubtful clock showed " : ", everything acknowledged before ")
+        << FormatTimestamp(restored.until);
+  } else {
+    out << ", possibly inconsistent";
+  }
   out << "\nStart the service with --data_dir=" << directory;
   if (backup.list.logs.size() > 1) out << " --partitions=" << backup.list.logs.size();
   out << "\nKeep its other settings.\n";
@@ -120,7 +136,6 @@ absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream&
     out << "Erasures after that time: " << later << ". The service withholds their data until you repeat them, and "
         << "`daybook erasures` lists their streams.\n";
   }
-  if (!is_consistent) WarnOfInconsistency(backup, out);
   return absl::OkStatus();
 }
 

@@ -25,6 +25,7 @@
 #include "daybook/tool/files.h"
 #include "daybook/tool/progress.h"
 #include "daybook/tool/repository/check.h"
+#include "daybook/tool/repository/recorded_times.h"
 #include "daybook/tool/repository/restore.h"
 #include "daybook/tool/repository/scratch_folder.h"
 #include "daybook/tool/source_check.h"
@@ -38,7 +39,7 @@ using Part = store::StoreFault::Part;
 constexpr std::size_t kFaultsShown = 100;  // of each store
 
 constexpr char kVerifyUsage[] =
-    R"(usage: daybook verify SERVICE [--json]
+    R"(usage: daybook verify SERVICE [--accept_inconsistent] [--json]
 
 Reads everything that a service has stored, and names what is damaged and what to do. SERVICE is the --admin_address of
 a running service, the data directory of a stopped one, a backup, or a repository.
@@ -50,9 +51,10 @@ a running service, the data directory of a stopped one, a backup, or a repositor
 It checks the checksums of all files, events and rows, that no position or revision is missing, and that the index leads
 to every event. It also checks that the log has the last event that the read models and the directory have recorded, and
 that no stream is split between partitions. It changes nothing. The exit code is 0 if everything is sound, and else 1.
+A possibly inconsistent backup fails, unless you add --accept_inconsistent.
 
 Of a repository, it prints the times that can be restored, and downloads and checks every object. It then restores the
-latest moment below TMPDIR, and checks that data.
+latest moment below TMPDIR, and checks that data. It fails if the repository has two histories.
 
 The service's own program can also compare its read models with a rebuild: --verify.
 )";
@@ -193,9 +195,8 @@ absl::Status VerifyData(const Arguments& call, const std::string& data, boost::j
     }
   }
   const absl::StatusOr<FoundBackup> backup = FindBackup(data);
-  if (!call.Has("json") && backup.ok() && !IsConsistent(*backup)) {
-    out << "Warning: this backup is " << store::internal::kPossiblyInconsistent << ".\n";
-  }
+  const absl::Status consistent =
+      backup.ok() ? CheckIsConsistent(*backup, IfInconsistentIn(call), "No file is damaged.") : absl::OkStatus();
   const std::string advice = backup.ok() ? "Use another backup, and keep this one" : history.advice;
   if (!call.Has("json")) {
     PrintHistory(*source, history, advice, out);
@@ -204,7 +205,7 @@ absl::Status VerifyData(const Arguments& call, const std::string& data, boost::j
     boost::json::array damaged(files.begin(), files.end());
     boost::json::array conflicts(history.conflicts.begin(), history.conflicts.end());
     result.insert({{"taken_at", source->taken_at()},
-                   {"sound", faults == 0 && history.conflicts.empty() && splits.empty()},
+                   {"sound", faults == 0 && history.conflicts.empty() && splits.empty() && consistent.ok()},
                    {"conflicts", std::move(conflicts)},
                    {"split_streams", JsonOf(splits)},
                    {"damaged_files", std::move(damaged)},
@@ -213,7 +214,7 @@ absl::Status VerifyData(const Arguments& call, const std::string& data, boost::j
     out << boost::json::serialize(result) << "\n";
   }
   if (faults == 0 && history.conflicts.empty()) {
-    if (splits.empty()) return absl::OkStatus();
+    if (splits.empty()) return consistent;
     return absl::DataLossError(absl::StrCat(name, " has split streams. ", store::internal::kSplitAdvice));
   }
   if (faults == 0)
@@ -223,16 +224,29 @@ absl::Status VerifyData(const Arguments& call, const std::string& data, boost::j
                    files.empty() ? "" : ", and cannot be restored. Make a new backup, or use another one"));
 }
 
+// Returns the spans that are not superseded.
+boost::json::array PrintSpans(const Arguments& call, const std::vector<Span>& all, std::ostream& out) {
+  boost::json::array spans;
+  for (const Span& span : all) {
+    const std::string from = FormatTimestamp(span.from);
+    const std::string until = FormatTimestamp(span.until);
+    const bool is_misdated = IsMisdated(span, all);
+    if (!span.is_superseded)
+      spans.push_back({{"from", from}, {"until", until}, {"name", span.name()}, {"misdated", is_misdated}});
+    if (call.Has("json")) continue;
+    if (span.is_superseded || is_misdated) {
+      out << span.Describe() << (span.is_superseded ? " is superseded\n" : " was recorded before a clock step\n");
+    } else {
+      out << "covers " << from << (from == until ? "" : " to " + until) << "\n";
+    }
+  }
+  return spans;
+}
+
 absl::Status VerifyRepository(const Arguments& call, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(const Repository repository, Repository::Open(call.words()[0]));
   DAYBOOK_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Read(repository));
-  boost::json::array spans;
-  for (const Span& span : catalog.Spans()) {
-    const std::string from = FormatTimestamp(span.from);
-    const std::string until = FormatTimestamp(span.until);
-    spans.push_back({{"from", from}, {"until", until}});
-    if (!call.Has("json")) out << "covers " << from << (from == until ? "" : " to " + until) << "\n";
-  }
+  const boost::json::array spans = PrintSpans(call, catalog.Spans(), out);
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> faults, CheckObjects(repository, catalog));
   if (!faults.empty()) {
     const boost::json::object result = {
@@ -246,14 +260,21 @@ absl::Status VerifyRepository(const Arguments& call, std::ostream& out) {
   }
   DAYBOOK_ASSIGN_OR_RETURN(const ScratchFolder scratch, ScratchFolder::Make());
   const std::filesystem::path data = scratch.path() / "data";
-  DAYBOOK_ASSIGN_OR_RETURN(const Restored restored,
-                           RestoreFromRepository(repository, {.erasure_register = scratch.path() / "erasures"}, data));
-  if (!call.Has("json") && !IsConsistent(restored.backup)) WarnOfInconsistency(restored.backup, out);
-  return VerifyData(call, data, {{"taken_at", FormatTimestamp(restored.until)}, {"spans", spans}}, out);
+  const absl::StatusOr<Restored> restored = RestoreFromRepository(
+      repository, {.erasure_register = scratch.path() / "erasures", .if_inconsistent = IfInconsistentIn(call)}, data);
+  if (absl::IsFailedPrecondition(restored.status()) && call.Has("json")) {
+    boost::json::array conflicts;
+    conflicts.emplace_back(ReplaceInvalidUtf8(std::string(restored.status().message())));
+    out << boost::json::serialize(boost::json::object{{"spans", spans}, {"sound", false}, {"conflicts", conflicts}})
+        << "\n";
+  }
+  DAYBOOK_RETURN_IF_ERROR(restored.status());
+  return VerifyData(call, data, {{"taken_at", FormatTimestamp(restored->until)}, {"spans", spans}}, out);
 }
 
 absl::Status RunVerify(const std::vector<std::string>& arguments, std::ostream& out) {
-  DAYBOOK_ASSIGN_OR_RETURN(const Arguments call, Arguments::Parse("verify", arguments, {"json"}));
+  DAYBOOK_ASSIGN_OR_RETURN(const Arguments call,
+                           Arguments::Parse("verify", arguments, {"json", "accept_inconsistent"}));
   if (call.words().size() != 1) {
     return absl::InvalidArgumentError("name a service, as in: daybook verify 127.0.0.1:9091");
   }

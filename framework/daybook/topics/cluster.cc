@@ -76,6 +76,8 @@ DAYBOOK_FLAG(std::string, cluster_ca_file, "Cluster", "",
 DAYBOOK_FLAG(
     std::string, cluster_import, "Instead of serving", "",
     "copy the log of a stopped service or instance into the cluster's new topic: its data directory, or a backup");
+DAYBOOK_FLAG(bool, accept_inconsistent, "Cluster", false,
+             "with cluster_import, relocate_from or leave_cluster: use replicas that may be from different moments");
 DAYBOOK_FLAG(bool, leave_cluster, "Cluster", false,
              "take data_dir out of its cluster permanently, and run standalone on it; it can never rejoin");
 DAYBOOK_FLAG(absl::Duration, cluster_session_timeout, "Cluster", absl::Seconds(6),
@@ -171,6 +173,7 @@ class ClusterExtension final : public app::Extension,
     options_.journal = FlagValue(FLAGS_cluster);
     import_from_ = FlagValue(FLAGS_cluster_import);
     leaves_cluster_ = FlagValue(FLAGS_leave_cluster);
+    if (FlagValue(FLAGS_accept_inconsistent)) uncut_ = internal::UncutReplicas::kAccept;
     is_published_ = settings.roles.Has(app::internal::ProcessRole::kPublisher);
     if (options_.journal.empty()) {
       if (FlagValue(FLAGS_copies) != 0) return absl::InvalidArgumentError("--copies needs --cluster");
@@ -230,7 +233,7 @@ class ClusterExtension final : public app::Extension,
   }
 
   std::optional<absl::Status> RunInstead(const App& app, const app::Settings& settings) override {
-    if (!settings.relocate_from.empty()) return internal::Relocate(app, settings);
+    if (!settings.relocate_from.empty()) return internal::Relocate(app, settings, uncut_);
     if (settings.init && !options_.journal.empty()) return Init(settings);
     if (import_from_.empty()) return std::nullopt;
     return Import(app, settings);
@@ -238,7 +241,7 @@ class ClusterExtension final : public app::Extension,
 
   absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
     if (leaves_cluster_)
-      return internal::LeaveCluster({options.data_dir, options.partitions, options.outcome_retention});
+      return internal::LeaveCluster({options.data_dir, options.partitions, options.outcome_retention}, uncut_);
     if (options_.journal.empty()) return absl::OkStatus();
     DAYBOOK_ASSIGN_OR_RETURN(bus::Bus* const bus, internal::OpenHostedBus(kafka_, host));
     DAYBOOK_RETURN_IF_ERROR(internal::AwaitBrokers(*bus, kafka_.brokers, host));
@@ -346,8 +349,9 @@ class ClusterExtension final : public app::Extension,
 
   absl::Status Import(const App& app, const app::Settings& settings) const {
     DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<bus::Bus> bus, bus::OpenKafkaBus(kafka_));
-    return ImportIntoCluster({import_from_, options_.journal, partitions_, replication_, is_published_}, app, settings,
-                             *bus);
+    return ImportIntoCluster({import_from_, options_.journal, partitions_, replication_, is_published_,
+                              FlagValue(FLAGS_accept_inconsistent)},
+                             app, settings, *bus);
   }
 
   absl::Status CopyFromOthers(bus::Bus& bus, const app::EngineOptions& engine, const internal::JournalPlan& plan,
@@ -371,6 +375,7 @@ class ClusterExtension final : public app::Extension,
   }
 
   std::string import_from_;
+  internal::UncutReplicas uncut_ = internal::UncutReplicas::kRefuse;
   bool leaves_cluster_ = false;
   bool is_published_ = false;
   cluster::InstanceOptions options_;  // without a journal: this is the only instance

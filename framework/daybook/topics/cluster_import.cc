@@ -42,7 +42,8 @@ absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, cons
         "--cluster_import: the directory is also --data_dir. Name a new --data_dir, for the cluster's first instance");
   }
   DAYBOOK_RETURN_IF_ERROR(internal::MarkUnfinished(settings.data_dir, store::internal::kImportingFolder));
-  DAYBOOK_ASSIGN_OR_RETURN(auto logs, internal::ImportSource::Open(import.from));
+  const auto uncut = import.accepts_inconsistent ? internal::UncutReplicas::kAccept : internal::UncutReplicas::kRefuse;
+  DAYBOOK_ASSIGN_OR_RETURN(auto logs, internal::ImportSource::Open(import.from, uncut));
   const std::vector<const store::RocksEventReader*>& from = logs.readers;
   internal::JournalRequest request = {.topic = import.journal,
                                       .data_dir = settings.data_dir,

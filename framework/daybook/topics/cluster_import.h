@@ -17,8 +17,9 @@ struct ClusterImport {
   // The journal's number of partitions. 0 keeps the number of an existing topic; a new topic then gets as many as
   // `from` has, or 16 for a single log, unless atomic commands use an aggregate without PlacementOf.
   std::size_t partitions = 0;
-  int replication = 3;        // the replication factor of a new topic
-  bool is_published = false;  // event topics hold the log's positions, so a single log stays one partition
+  int replication = 3;                // the replication factor of a new topic
+  bool is_published = false;          // event topics hold the log's positions, so a single log stays one partition
+  bool accepts_inconsistent = false;  // `from` may have replicas that are from different moments
 };
 
 // Copies a log into the journal of a cluster (cluster/journal_import.h), and creates the journal topic if it is
@@ -26,7 +27,8 @@ struct ClusterImport {
 // timeline if `from` may lack acknowledged events: if it is a backup, was restored or rolled back, or is a replica of
 // another journal.
 //
-// Thread safety: a free function. Fails like cluster::ImportLogs, and with kFailedPrecondition if `from` is in use.
+// Thread safety: a free function. Fails like cluster::ImportLogs, and with kFailedPrecondition if `from` is in use, or
+// possibly inconsistent.
 absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, const app::Settings& settings,
                                bus::Bus& bus);
 

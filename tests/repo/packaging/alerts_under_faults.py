@@ -30,6 +30,7 @@ from tests.system.stack.parts import Disk
 
 SPEED = 20
 SILENT_SECONDS = 45
+ACCEPT = "--accept_inconsistent"
 PATIENCE_SECONDS = 240
 PARTNER_PORT = 8000
 BROKER_PORT = 9092
@@ -169,11 +170,12 @@ class Run:
             self.expect("InstanceIsolated", "PartitionWithoutOwner")
         with self.step("a backup and a start while Kafka is away"):
             with self.to_broker.cut(self.here):
-                assert "possibly inconsistent" in self.pods[0].back_up(self.options.tool)
+                assert "possibly inconsistent" in self.pods[0].back_up(self.options.tool, ACCEPT)
                 self.pods[1].kill()
                 self.pods[1].start()
                 self.expect("DoesNotFollow", "BackupInconsistent", "SlowStart")
-            assert wait_until(lambda: "Warning" not in self.pods[0].back_up(self.options.tool), PATIENCE_SECONDS, 2)
+            assert wait_until(lambda: "everything acknowledged" in self.pods[0].back_up(self.options.tool, ACCEPT),
+                              PATIENCE_SECONDS, 2)
 
     def check_certificates(self) -> None:
         with self.step("a certificate is about to expire"):

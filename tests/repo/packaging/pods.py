@@ -125,9 +125,9 @@ class Pod:
     def metric(self, name: str) -> float:
         return sum(web.metric_values(web.ask(f"http://{self.address('admin')}/metrics").body, name))
 
-    def back_up(self, tool: str) -> str:
+    def back_up(self, tool: str, *options: str) -> str:
         job = self.objects[f"CronJob/{RELEASE}-backup"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
-        return run_program(*self._command(tool, job, job["containers"][0])).stdout
+        return run_program(*self._command(tool, job, job["containers"][0]), *options).stdout
 
     def request(self, method: str, path: str, document: object = None) -> web.Answer:
         """Sends it once, without a retry."""

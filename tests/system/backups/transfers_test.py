@@ -132,7 +132,7 @@ class TransfersTest(BackupCase):
         self.lose_machine()
         checked = self.daybook("verify", self.repository)
         self.assertTrue(checked["sound"], data_fault(str(checked)))
-        times = sorted({time for span in checked["spans"] for time in span.values()})
+        times = sorted({span[edge] for span in checked["spans"] for edge in ("from", "until")})
         for time in times if self.given.long else times[-1:]:
             self.restore(f"--before={time}")
             self.stop_and_verify()

@@ -126,7 +126,9 @@ class ClusterMistakesTest(unittest.TestCase):
             self.assertEqual(service.stop(60), 0)
         self.assert_refused("a", self.cluster(), "This instance's replica has", "--cluster_import")
 
-        imported = self.run_once("first", f"--cluster_import={self.path('a')}", *self.cluster(".new"))
+        source = f"--cluster_import={self.path('a')}"
+        self.assertIn("--accept_inconsistent", self.run_once("first", source, *self.cluster(".new")).stderr)
+        imported = self.run_once("first", source, "--accept_inconsistent", *self.cluster(".new"))
         self.assertEqual(imported.returncode, 0, imported.stderr)
         recovered = self.start("second", *self.cluster(".new"))
         self.write(recovered)
@@ -137,7 +139,7 @@ class ClusterMistakesTest(unittest.TestCase):
         self.assertEqual(other.stop(), 0)
         for flags in ([], ["--partitions=4"]):
             self.assert_refused("b", flags, f"--cluster={self.topic}", "--leave_cluster --partitions=4")
-        self.assertEqual(self.start("b", "--leave_cluster", "--partitions=4").stop(), 0)
+        self.assertEqual(self.start("b", "--leave_cluster", "--partitions=4", "--accept_inconsistent").stop(), 0)
         alone = self.start("b", "--partitions=4")
         self.assert_has_all(alone)
         self.assertEqual(self.post(alone, "alone")[0], 201)

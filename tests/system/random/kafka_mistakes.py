@@ -87,7 +87,7 @@ class KafkaMistakes:
             node.flags["cluster"] = deployment.journal
             node.wipe()
         self.report.note("the operator imports the replicas into a new journal")
-        code, output = deployment.instances[0].run_once(cluster_import=source)
+        code, output = deployment.instances[0].run_once(cluster_import=source, accept_inconsistent="true")
         if code != 0:
             self.report.violate(6, "tool_fails", f"{IMPORT} exits with {code}: {output}")
             raise Abort

@@ -1,6 +1,7 @@
 #include "daybook/store/internal/commit_buffer.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/numbers.h"
@@ -17,7 +18,21 @@ namespace {
 
 constexpr std::size_t kChainIdBytes = 8;
 
-std::string NewChainId() { return ToHex(daybook::internal::RandomBytes(kChainIdBytes)); }
+std::string NewRandomId() { return ToHex(daybook::internal::RandomBytes(kChainIdBytes)); }
+
+std::string NewChainId(const std::string& process, absl::Duration clock_step) {
+  return absl::StrCat(NewRandomId(), ".", process, ".", absl::ToInt64Milliseconds(clock_step));
+}
+
+// A thread switch between the two readings can only make the difference smaller.
+absl::Duration ClockOffsetOf(const Clock& clock) {
+  absl::Duration offset = -absl::InfiniteDuration();
+  for (int i = 0; i < 3; ++i) {
+    const Timestamp now = clock.Now();
+    offset = std::max(offset, absl::Microseconds(now.micros()) - clock.Monotonic());
+  }
+  return offset;
+}
 
 std::string EncodeAppended(const Batch& batch, const Appended& appended) {
   std::vector<Revision> before;
@@ -29,6 +44,13 @@ std::string EncodeAppended(const Batch& batch, const Appended& appended) {
 }
 
 }  // namespace
+
+std::optional<ChainOrigin> ChainOrigin::Of(std::string_view chain) {
+  const std::vector<std::string> parts = absl::StrSplit(ToAbsl(chain), '.');
+  std::int64_t step_ms = 0;
+  if (parts.size() != 3 || !absl::SimpleAtoi(parts[2], &step_ms)) return std::nullopt;
+  return ChainOrigin{parts[1], absl::Milliseconds(step_ms)};
+}
 
 std::string ChainPlace::ToString() const { return absl::StrCat(chain, " ", offset, " ", FormatTimestamp(time)); }
 
@@ -50,24 +72,46 @@ std::optional<ChainCommit> ConsumeCommit(std::string_view& commits) {
 }
 
 CommitBuffer::CommitBuffer(const Clock& clock, std::size_t bytes_max)
-    : clock_(clock), bytes_max_(bytes_max), chain_(NewChainId()), gap_since_(clock.Monotonic()) {}
+    : clock_(clock),
+      bytes_max_(bytes_max),
+      process_(NewRandomId()),
+      first_clock_offset_(ClockOffsetOf(clock)),
+      chain_(NewChainId(process_, absl::ZeroDuration())),
+      gap_since_(clock.Monotonic()) {}
+
+void CommitBuffer::StartChain() {
+  if (!gap_since_) gap_since_ = added_.empty() ? clock_.Monotonic() : added_.front().at;
+  chain_ = NewChainId(process_, clock_offset_ - first_clock_offset_);
+  begin_ = 0;
+  bytes_.clear();
+  added_.clear();
+}
+
+Timestamp CommitBuffer::ReadClock() {
+  const absl::Duration before = clock_.Monotonic();
+  const Timestamp now = clock_.Now();
+  const absl::Duration expected = absl::Microseconds(now.micros()) - clock_offset_;
+  if (expected > before - kClockStepMin && expected < clock_.Monotonic() + kClockStepMin) return now;
+  clock_offset_ = ClockOffsetOf(clock_);
+  StartChain();
+  last_time_ = clock_.Now();
+  return last_time_;
+}
 
 void CommitBuffer::Add(PartitionId partition, const Batch& batch, const Appended& appended) {
   const std::string encoded = EncodeAppended(batch, appended);
   const absl::Duration at = clock_.Monotonic();
   std::deque<char> discarded;  // freed after the lock
   const absl::MutexLock lock(&mu_);
-  last_time_ = std::max(clock_.Now(), Timestamp::FromMicros(last_time_.micros() + 1));
+  const Timestamp now = ReadClock();
+  last_time_ = std::max(now, Timestamp::FromMicros(last_time_.micros() + 1));
   std::string head;
   AppendTime(head, last_time_);
   AppendVarint(head, partition.value());
   AppendVarint(head, encoded.size());
   if (bytes_.size() + head.size() + encoded.size() > bytes_max_) {
-    if (!gap_since_) gap_since_ = added_.empty() ? at : added_.front().at;
-    chain_ = NewChainId();
-    begin_ = 0;
     discarded.swap(bytes_);
-    added_.clear();
+    StartChain();
     return;  // the new chain's base has this commit
   }
   bytes_.insert(bytes_.end(), head.data(), head.data() + head.size());
@@ -76,7 +120,8 @@ void CommitBuffer::Add(PartitionId partition, const Batch& batch, const Appended
 }
 
 ChainPlace CommitBuffer::EndLocked() {
-  last_time_ = std::max(clock_.Now(), last_time_);
+  const Timestamp now = ReadClock();
+  last_time_ = std::max(now, last_time_);
   return {chain_, begin_ + bytes_.size(), last_time_};
 }
 
@@ -87,7 +132,8 @@ ChainPlace CommitBuffer::End() {
 
 CommitBuffer::Backlog CommitBuffer::backlog() {
   const absl::MutexLock lock(&mu_);
-  return {begin_, EndLocked(), added_.empty() ? absl::ZeroDuration() : clock_.Monotonic() - added_.front().at};
+  ChainPlace end = EndLocked();
+  return {begin_, std::move(end), added_.empty() ? absl::ZeroDuration() : clock_.Monotonic() - added_.front().at};
 }
 
 std::optional<std::string> CommitBuffer::Read(std::string_view chain, std::uint64_t offset,
@@ -113,6 +159,7 @@ void CommitBuffer::Release(std::string_view chain, std::uint64_t offset, Base ba
     added_.erase(added_.begin(), kept);
   }
   if (base == Base::kStored) gap_since_.reset();
+  if (base == Base::kRefused && !gap_since_) gap_since_ = added_.empty() ? clock_.Monotonic() : added_.front().at;
 }
 
 absl::Duration CommitBuffer::Lag() const {

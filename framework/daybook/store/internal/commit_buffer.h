@@ -21,9 +21,21 @@ namespace daybook::store::internal {
 // In a checkpoint: the ChainPlace at which the logs were copied.
 inline constexpr char kChainPlaceFile[] = "chain-place";
 
+// Smaller steps of the wall clock go unnoticed. Clock::System() itself can be off by a tenth of a second.
+inline constexpr absl::Duration kClockStepMin = absl::Milliseconds(250);
+
+// What a chain's id says about its process.
+struct ChainOrigin {
+  std::string process;        // a random id
+  absl::Duration clock_step;  // the sum of the wall clock's steps between the process's start and the chain's
+
+  // nullopt for a chain of release 0.5.0, which can span a step.
+  static std::optional<ChainOrigin> Of(std::string_view chain);
+};
+
 // A point between two commits. Those before `offset` have a time up to `time`, and all others a later one.
 struct ChainPlace {
-  std::string chain;  // a random id
+  std::string chain;  // its id
   std::uint64_t offset = 0;
   Timestamp time;
 
@@ -45,13 +57,13 @@ std::optional<ChainCommit> ConsumeCommit(std::string_view& commits);
 // Thread safety: every method from any thread.
 // Invariants:
 //   1. Add never waits for a reader. If the buffer is full, it discards everything and starts a new chain.
-//   2. Times increase along a chain, even if the clock is set back.
+//   2. Times increase along a chain, and keep pace with the monotonic clock. A clock step starts a new chain.
 //   3. The lag is zero only if a base backup and all commits after it are stored.
 class CommitBuffer {
  public:
   static constexpr std::size_t kBytesMax = std::size_t{64} << 20;
 
-  enum class Base : std::uint8_t { kPending, kStored };
+  enum class Base : std::uint8_t { kPending, kStored, kRefused };
   struct Backlog {
     std::uint64_t begin = 0;  // the first offset that can be read
     ChainPlace end;
@@ -83,13 +95,19 @@ class CommitBuffer {
     absl::Duration at;  // monotonic
   };
 
+  void StartChain() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Reads the wall clock, and starts a new chain if it has been stepped.
+  Timestamp ReadClock() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   ChainPlace EndLocked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool IsRestorable() const ABSL_SHARED_LOCKS_REQUIRED(mu_) { return !gap_since_ && added_.empty(); }
 
   const Clock& clock_;
   const std::size_t bytes_max_;
+  const std::string process_;
+  const absl::Duration first_clock_offset_;  // the wall clock minus the monotonic one
 
   mutable absl::Mutex mu_;
+  absl::Duration clock_offset_ ABSL_GUARDED_BY(mu_) = first_clock_offset_;
   std::string chain_ ABSL_GUARDED_BY(mu_);
   std::uint64_t begin_ ABSL_GUARDED_BY(mu_) = 0;
   std::deque<char> bytes_ ABSL_GUARDED_BY(mu_);

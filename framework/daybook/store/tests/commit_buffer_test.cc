@@ -75,10 +75,10 @@ TEST_F(CommitBufferTest, GoesRedIfACommitIsBufferedAfterItIsVisible) {
   EXPECT_FALSE(IsBufferedBeforeItIsVisible());
 }
 
-TEST_F(CommitBufferTest, HasOnlyAcceptedBatchesWithIncreasingTimesEvenIfTheClockIsSetBack) {
+TEST_F(CommitBufferTest, HasOnlyAcceptedBatchesWithIncreasingTimesEvenIfTheClockIsSetBackALittle) {
   ASSERT_EQ(Append("first"), absl::OkStatus());
   const ChainPlace between = buffer_->End();
-  clock_.time.StepWall(-absl::Hours(1));
+  clock_.time.StepWall(-kClockStepMin / 2);
   ASSERT_NE(Append("refused", ExpectedRevision::NoStream()), absl::OkStatus());
   ASSERT_EQ(Append("second"), absl::OkStatus());
   const std::string bytes = Unreleased();
@@ -91,6 +91,32 @@ TEST_F(CommitBufferTest, HasOnlyAcceptedBatchesWithIncreasingTimesEvenIfTheClock
     found.emplace_back(batch.appends.at(0).events.at(0).data);
   }
   EXPECT_THAT(found, ElementsAre("first", "second"));
+}
+
+TEST_F(CommitBufferTest, AClockStepStartsANewChainThatRecordsIt) {
+  const ChainOrigin first = ChainOrigin::Of(buffer_->End().chain).value();
+  absl::Duration sum;
+  for (const absl::Duration step : {absl::Hours(2), -absl::Hours(2), -absl::Seconds(1)}) {
+    ReleaseAll(Base::kStored);
+    ASSERT_EQ(Append("x"), absl::OkStatus());
+    clock_.time.Advance(absl::Seconds(3));
+    clock_.time.StepWall(step);
+    sum += step;
+    const CommitBuffer::Backlog backlog = buffer_->backlog();
+    const ChainOrigin origin = ChainOrigin::Of(backlog.end.chain).value();
+    EXPECT_EQ(origin.process, first.process);
+    EXPECT_EQ(origin.clock_step, sum);
+    EXPECT_EQ(backlog.begin, backlog.end.offset);
+    EXPECT_EQ(backlog.end.time, clock_.Now());
+    EXPECT_EQ(buffer_->Lag(), absl::Seconds(3));
+  }
+}
+
+TEST_F(CommitBufferTest, TheLagOfAnIdleServiceGrowsOnceItIsRefused) {
+  ReleaseAll(Base::kStored);
+  ReleaseAll(Base::kRefused);
+  clock_.time.Advance(absl::Seconds(3));
+  EXPECT_EQ(buffer_->Lag(), absl::Seconds(3));
 }
 
 TEST_F(CommitBufferTest, TheLagIsZeroOnlyWithABaseAndAllLaterCommits) {

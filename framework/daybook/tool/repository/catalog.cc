@@ -4,16 +4,20 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/tool/files.h"
+#include "daybook/tool/repository/chain_replay.h"
 
 namespace daybook::tool {
 
 namespace fs = std::filesystem;
 
 namespace {
+
+constexpr std::size_t kSegmentsComparedMax = 20;
 
 absl::StatusOr<FoundBackup> ParseManifest(const Repository& repository, const std::string& object,
                                           const absl::StatusOr<fs::path>& file) {
@@ -42,7 +46,69 @@ bool Continues(const FoundBackup& backup, const Span& span, const std::vector<Se
          std::ranges::any_of(segments, [&](const Segment& segment) { return segment.end >= place->offset; });
 }
 
+// Finds the objects of which only a receipt is left. A listing is no snapshot, so each such pair is looked up again.
+absl::Status FindLostObjects(const Repository& repository, const std::set<std::string>& skipped, Catalog& catalog) {
+  std::vector<std::string> suspects;
+  std::vector<std::string> their_receipts;
+  for (const auto& [receipt, bytes] : catalog.listing) {
+    if (!receipt.starts_with(kReceiptObjects)) continue;
+    std::string object = receipt.substr(std::string_view(kReceiptObjects).size());
+    if (catalog.listing.contains(object) || skipped.contains(object)) continue;
+    suspects.push_back(std::move(object));
+    their_receipts.push_back(receipt);
+  }
+  if (suspects.empty()) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const Listing found, repository.Find(suspects));
+  DAYBOOK_ASSIGN_OR_RETURN(const Listing receipts, repository.Find(their_receipts));
+  for (const std::string& object : suspects) {
+    const std::string receipt = kReceiptObjects + object;
+    if (found.contains(object) || !receipts.contains(receipt)) {
+      catalog.listing.erase(receipt);
+    } else if (const std::optional<Segment> segment = Segment::Parse(object)) {
+      catalog.lost_segments.push_back(*segment);
+    } else if (object.starts_with(kManifestObjects)) {
+      catalog.unreadable[object] = absl::DataLossError(repository.PathOf(object) + " was uploaded, but is missing");
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Through rclone, release 0.5.0 could leave a part of a segment. No other segment continues such a part.
+void ForgetUnfinished(const Listing& listing, std::vector<Segment>& segments) {
+  const auto is_short = [&](const Segment& segment) { return listing.at(segment.object()) < segment.bytes(); };
+  const std::vector<Segment> all = segments;
+  std::erase_if(segments, [&](const Segment& segment) {
+    if (!is_short(segment) || listing.contains(kReceiptObjects + segment.object())) return false;
+    const auto replaces = [&](const Segment& other) {
+      return other.begin <= segment.begin && other.end >= segment.end && !is_short(other);
+    };
+    return all.back().begin < segment.end || std::ranges::any_of(all, replaces);
+  });
+}
+
+void AddEnd(PartitionId partition, const store::internal::LogMark& mark, LogEnds& ends) {
+  if (mark.position != Position() && mark.position >= ends[partition].position) ends[partition] = mark;
+}
+
 }  // namespace
+
+std::string Span::name() const {
+  return chain.empty() ? backups.back()->path.stem().string() : chain.substr(0, chain.find('.'));
+}
+
+std::string Span::Describe() const {
+  return absl::StrCat("span ", name(), " (", last().source, ", from ", FormatTimestamp(from), " to ",
+                      FormatTimestamp(until), ")");
+}
+
+std::string Span::process() const { return ProcessOf(chain); }
+
+bool Span::IsBeyond(const BackupList& other) const {
+  return std::ranges::any_of(other.logs, [this](const BackedUpLog& log) {
+    const auto own = end.find(PartitionOf(log));
+    return own != end.end() && own->second.position.value() > log.last;
+  });
+}
 
 absl::StatusOr<Catalog> Catalog::Read(const Repository& repository, const std::set<std::string>& skipped) {
   Catalog catalog;
@@ -54,7 +120,12 @@ absl::StatusOr<Catalog> Catalog::Read(const Repository& repository, const std::s
     if (const std::optional<Segment> segment = Segment::Parse(object))
       catalog.segments[segment->chain].push_back(*segment);
   }
-  for (auto& [chain, segments] : catalog.segments) std::ranges::stable_sort(segments, {}, &Segment::begin);
+  for (auto& [chain, segments] : catalog.segments) {
+    std::ranges::stable_sort(segments, {}, &Segment::begin);
+    if (!repository.is_folder()) ForgetUnfinished(catalog.listing, segments);
+  }
+  std::erase_if(catalog.segments, [](const auto& chain) { return chain.second.empty(); });
+  DAYBOOK_RETURN_IF_ERROR(FindLostObjects(repository, skipped, catalog));
   DAYBOOK_RETURN_IF_ERROR(
       repository.ForEach(manifests, catalog.listing, [&](std::size_t i, const absl::StatusOr<fs::path>& file) {
         absl::StatusOr<FoundBackup> backup = ParseManifest(repository, manifests[i], file);
@@ -67,6 +138,33 @@ absl::StatusOr<Catalog> Catalog::Read(const Repository& repository, const std::s
         return absl::OkStatus();
       }));
   return catalog;
+}
+
+// Once two logs have diverged, all their later events differ. So a chain's last event is enough to compare it.
+absl::Status Catalog::ReadChainEnds(const Repository& repository) {
+  std::map<std::string, std::uint64_t> open;  // the offset of each chain's last base
+  for (const FoundBackup& backup : backups) {
+    if (backup.list.chain) open[backup.list.chain->chain] = backup.list.chain->offset;
+  }
+  for (std::size_t back = 1; back <= kSegmentsComparedMax; ++back) {
+    std::vector<const Segment*> wanted;
+    std::vector<std::string> objects;
+    for (const auto& [chain, offset] : open) {
+      const std::vector<Segment>& all = SegmentsOf(chain);
+      if (!chain_ends[chain].empty() || all.size() < back || all[all.size() - back].end <= offset) continue;
+      wanted.push_back(&all[all.size() - back]);
+      objects.push_back(wanted.back()->object());
+    }
+    const auto read = [&](std::size_t i, const absl::StatusOr<fs::path>& file) -> absl::Status {
+      const absl::StatusOr<std::string> commits = wanted[i]->Read(repository, file);
+      if (absl::IsDataLoss(commits.status())) return absl::OkStatus();  // damage must not prevent a new backup
+      DAYBOOK_RETURN_IF_ERROR(commits.status());
+      DAYBOOK_ASSIGN_OR_RETURN(chain_ends[wanted[i]->chain], LastMarksIn(*commits));
+      return absl::OkStatus();
+    };
+    DAYBOOK_RETURN_IF_ERROR(repository.ForEach(objects, listing, read));
+  }
+  return absl::OkStatus();
 }
 
 std::vector<Span> Catalog::Spans() const {
@@ -84,6 +182,11 @@ std::vector<Span> Catalog::Spans() const {
   }
   for (Span& span : spans) {
     for (const Segment& segment : SegmentsOf(span.chain)) span.until = std::max(span.until, segment.until);
+    for (const BackedUpLog& log : span.last().logs) AddEnd(PartitionOf(log), log.last_mark, span.end);
+    if (const auto ends = chain_ends.find(span.chain); ends != chain_ends.end()) {
+      for (const auto& [partition, mark] : ends->second) AddEnd(partition, mark, span.end);
+    }
+    span.is_superseded = std::ranges::count(backups.back().list.supersedes, ManifestOf(*span.backups.back())) > 0;
   }
   return spans;
 }
@@ -101,6 +204,18 @@ std::uint64_t Catalog::erasures() const {
     for (const Segment& segment : of_chain) most = std::max(most, segment.erasures);
   }
   return most;
+}
+
+std::string ProcessOf(const std::string& chain) {
+  const std::optional<store::internal::ChainOrigin> origin = store::internal::ChainOrigin::Of(chain);
+  return origin ? origin->process : chain;
+}
+
+// Its folder is "events", "events/0" or "events/2-of-4".
+PartitionId PartitionOf(const BackedUpLog& log) {
+  const std::string name = fs::path(log.folder).filename().string();
+  std::uint32_t number = 0;
+  return PartitionId(absl::SimpleAtoi(name.substr(0, name.find('-')), &number) ? number : 0);
 }
 
 std::string ManifestOf(const FoundBackup& backup) { return kManifestObjects + backup.path.filename().string(); }

@@ -15,18 +15,36 @@
 
 namespace daybook::tool {
 
+// The last known event of each partition that has one.
+using LogEnds = std::map<PartitionId, store::internal::LogMark>;
+
 // Consecutive moments that a chain restores, or the one moment of a backup without a chain.
 struct Span {
   Timestamp from;
   Timestamp until;
   std::string chain;                        // "" for a single backup
   std::vector<const FoundBackup*> backups;  // in order; they belong to the catalog
+  LogEnds end = {};                         // of the last backup, and of the segments after ReadChainEnds
+  bool is_superseded = false;               // an operator has chosen another history
+
+  // For --span and --supersede.
+  std::string name() const;
+  // "span 5f0c1b9a77e2d403 (127.0.0.1:9091, from … to …)"
+  std::string Describe() const;
+  // The id of the process that it is from; "" for a single backup.
+  std::string process() const;
+  const BackupList& last() const { return backups.back()->list; }
+  // Whether it has an event beyond the end of that backup.
+  bool IsBeyond(const BackupList& other) const;
 };
 
 // What a repository holds at one moment. Thread safety: a value type.
 struct Catalog {
   // Downloads all manifests, and ignores the objects in `skipped` and the backups that need them.
   static absl::StatusOr<Catalog> Read(const Repository& repository, const std::set<std::string>& skipped = {});
+
+  // Downloads the last segments of each chain, for Span::end.
+  absl::Status ReadChainEnds(const Repository& repository);
 
   // In the order of their last backups.
   std::vector<Span> Spans() const;
@@ -40,6 +58,8 @@ struct Catalog {
   std::vector<FoundBackup> backups;
   std::map<std::string, absl::Status> unreadable;        // manifests
   std::map<std::string, std::vector<Segment>> segments;  // by chain
+  std::vector<Segment> lost_segments;                    // only their receipts are left
+  std::map<std::string, LogEnds> chain_ends;
 
   struct FileUse {
     BackedUpFile file;
@@ -49,6 +69,8 @@ struct Catalog {
   std::map<std::string, FileUse> files;  // of all backups, by object
 };
 
+std::string ProcessOf(const std::string& chain);
+PartitionId PartitionOf(const BackedUpLog& log);
 std::string ManifestOf(const FoundBackup& backup);
 // The moment that the backup restores.
 Timestamp TimeOf(const FoundBackup& backup);

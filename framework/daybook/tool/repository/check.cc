@@ -33,6 +33,10 @@ absl::Status CheckSegments(const Repository& repository, const Catalog& catalog,
   const std::vector<Segment>& segments = catalog.SegmentsOf(chain);
   std::vector<std::string> objects;
   for (const Segment& segment : segments) objects.push_back(segment.object());
+  for (const Segment& lost : catalog.lost_segments) {
+    if (lost.chain != chain) continue;
+    faults[lost.object()] = absl::DataLossError(repository.PathOf(lost.object()) + " was uploaded, but is missing");
+  }
   return repository.ForEach(objects, catalog.listing, [&](std::size_t i, const Downloaded& file) {
     const absl::Status read = segments[i].Read(repository, file).status();
     if (!read.ok()) faults[objects[i]] = read;

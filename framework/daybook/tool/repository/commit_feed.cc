@@ -39,8 +39,9 @@ absl::StatusOr<CommitFeed> CommitFeed::Open(const std::string& address) {
 
 absl::StatusOr<CommitFeed::State> CommitFeed::Poll(const std::string& chain, std::uint64_t offset,
                                                    CommitBuffer::Base base) const {
+  const char* const without_base = base == CommitBuffer::Base::kRefused ? " refused" : " early";
   const std::string body =
-      absl::StrCat(ticket_, " ", chain, " ", offset, base == CommitBuffer::Base::kStored ? " based" : " early");
+      absl::StrCat(ticket_, " ", chain, " ", offset, base == CommitBuffer::Base::kStored ? " based" : without_base);
   DAYBOOK_ASSIGN_OR_RETURN(
       const boost::json::value page,
       AskAdminForJson(address_, http::Method::kPost, "/continuous_backup/poll", absl::Minutes(1), body));

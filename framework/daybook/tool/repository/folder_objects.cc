@@ -26,11 +26,12 @@ class FolderObjects final : public ObjectStore {
  public:
   explicit FolderObjects(fs::path root) : root_(std::move(root)) {}
 
-  absl::StatusOr<Listing> List() override {
+  absl::StatusOr<Listing> List(const std::string& folder) override {
     Listing listing;
     std::error_code error;
-    if (!fs::exists(root_, error) && !error) return listing;
-    for (fs::recursive_directory_iterator entry(root_, error), end; !error && entry != end; entry.increment(error)) {
+    if (!fs::exists(root_ / folder, error) && !error) return listing;
+    for (fs::recursive_directory_iterator entry(root_ / folder, error), end; !error && entry != end;
+         entry.increment(error)) {
       if (store::internal::SkipLostAndFound(entry)) continue;
       std::error_code not_a_file;  // also if it has just been renamed or removed
       const std::uintmax_t bytes = entry->file_size(not_a_file);
@@ -88,11 +89,8 @@ class FolderObjects final : public ObjectStore {
   }
 
  private:
-  // An object appears whole, or not at all.
   absl::Status Create(const std::string& name, absl::FunctionRef<absl::Status(const fs::path&)> write) const {
-    const Timestamp now = Clock::System().Now();
-    const fs::path unfinished = root_ / absl::StrCat(kUnfinishedObjects, FolderOf(FormatTimestamp(now)), "_",
-                                                     UuidSource::System().New(now).ToString());
+    const fs::path unfinished = root_ / NewUnfinishedName();
     const absl::Cleanup remove = [&] {
       std::error_code ignored;
       fs::remove(unfinished, ignored);
@@ -110,6 +108,12 @@ class FolderObjects final : public ObjectStore {
 };
 
 }  // namespace
+
+std::string NewUnfinishedName() {
+  const Timestamp now = Clock::System().Now();
+  return absl::StrCat(kUnfinishedObjects, FolderOf(FormatTimestamp(now)), "_",
+                      UuidSource::System().New(now).ToString());
+}
 
 std::unique_ptr<ObjectStore> NewFolderObjects(const fs::path& folder) {
   return std::make_unique<FolderObjects>(fs::weakly_canonical(fs::absolute(folder)));

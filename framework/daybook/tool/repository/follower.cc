@@ -1,10 +1,13 @@
 #include "daybook/tool/repository/follower.h"
 
+#include <algorithm>
 #include <exception>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
@@ -31,12 +34,15 @@ constexpr absl::Duration kLastUploadMax = absl::Seconds(20);  // after the reque
 constexpr absl::Duration kLongRetry = absl::Minutes(1);
 constexpr absl::Duration kRegisterDelay = absl::Seconds(2);  // the service registers an erasure within a second
 constexpr std::uint64_t kSegmentBytes = std::uint64_t{16} << 20;
+constexpr int kIdleListingEvery = 5;  // times --upload_every
+constexpr std::size_t kReceiptsRemovedTogether = 32;
 
 // What a checkpoint that has passed the repository's checks tells the uploader of segments.
 struct AcceptedChain {
   std::string chain;
   std::string register_path;
   StoredRegister stored_register;
+  std::set<std::string> receipts;
 };
 
 // Makes one base backup and prunes the repository, on its own thread.
@@ -46,7 +52,7 @@ class BaseJob {
     std::optional<AcceptedChain> accepted;
     std::optional<Backup> stored;
     std::optional<absl::Status> end;
-    absl::StatusOr<std::size_t> removed = 0;
+    absl::StatusOr<Pruned> pruned = Pruned();
   };
 
   // It makes no backup of a service that is still at `last_base`.
@@ -73,10 +79,11 @@ class BaseJob {
     DAYBOOK_ASSIGN_OR_RETURN(const Repository repository,
                              Repository::Open(options.repository, Repository::IfEmpty::kRefuse, stop));
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Upload> upload, Upload::Prepare(repository, options.upload));
-    const ChainPlace place = upload->place().value_or(ChainPlace());
+    if (upload->is_contested()) return upload->Finish().status();
+    const ChainPlace place = upload->present();
     {
       const absl::MutexLock lock(&mu_);
-      news_.accepted = {place.chain, upload->register_path(), upload->stored_register()};
+      news_.accepted = {place.chain, upload->register_path(), upload->stored_register(), upload->known_receipts()};
     }
     if (place.chain != last_base.chain || place.offset != last_base.offset) {
       DAYBOOK_ASSIGN_OR_RETURN(Backup made, upload->Finish());
@@ -84,9 +91,9 @@ class BaseJob {
       news_.stored = std::move(made);
     }
     upload.reset();
-    absl::StatusOr<std::size_t> removed = Prune(repository, {options.keep_for, Clock::System().Now(), place.chain});
+    absl::StatusOr<Pruned> pruned = Prune(repository, options.keep_for, place);
     const absl::MutexLock lock(&mu_);
-    news_.removed = std::move(removed);
+    news_.pruned = std::move(pruned);
     return absl::OkStatus();
   }
 
@@ -115,7 +122,10 @@ class Follower {
     if (accepted_.chain != backlog.end.chain) return absl::OkStatus();
     const std::uint64_t bytes = backlog.end.offset - backlog.begin;
     const bool is_urgent = when == Urgency::kNow || state.is_stopping || bytes >= kSegmentBytes;
-    if (bytes == 0 || (!is_urgent && backlog.age < options_.upload_every)) return AddErasures();
+    if (bytes == 0 || (!is_urgent && backlog.age < options_.upload_every)) {
+      DAYBOOK_RETURN_IF_ERROR(AddErasures());
+      return MonotonicNow() < listing_due_ ? absl::OkStatus() : NoticeOtherWriters(repository_->ListReceipts());
+    }
     // A service that stops has registered all erasures.
     DAYBOOK_RETURN_IF_ERROR(UploadSegment(backlog, state.is_stopping ? absl::ZeroDuration() : kRegisterDelay));
     return Poll().status();
@@ -124,7 +134,7 @@ class Follower {
   // Uploads the last commits. If the service has already stopped, its last report tells whether any are missing.
   absl::Status Finish() {
     const absl::Status last = Step(Urgency::kNow);
-    if (has_base() && (last.ok() || stored_.offset == reported_end_)) return absl::OkStatus();
+    if (has_base() && ((last.ok() && is_accepted()) || stored_.offset == reported_end_)) return absl::OkStatus();
     return absl::UnavailableError(absl::StrCat(
         "the last writes are not backed up: ", last.ok() ? "the base backup was unfinished" : last.message(),
         ". Keep the data directory, and run daybook backup again"));
@@ -142,6 +152,7 @@ class Follower {
   void Say(const std::string& text) { out_ << FormatTimestamp(Clock::System().Now()) << " " << text << std::endl; }
 
   bool has_base() const { return !base_.chain.empty() && base_.chain == stored_.chain; }
+  bool is_accepted() const { return !accepted_.chain.empty() && accepted_.chain == stored_.chain; }
 
   // Reports what is stored, and notices a new chain.
   absl::StatusOr<CommitFeed::State> Poll() {
@@ -159,7 +170,10 @@ class Follower {
     reported_end_ = backlog.end.offset;
     if (backlog.end.chain == stored_.chain && backlog.begin == stored_.offset) return state;
     // Within one chain, this means that another follower has taken commits meanwhile.
-    if (!stored_.chain.empty()) Say("the service has restarted, or its buffer has overflowed: a new base is needed");
+    if (!stored_.chain.empty())
+      Say("the service has restarted, its clock was stepped, or its buffer has overflowed: a new base is needed");
+    if (backlog.end.chain != stored_.chain && !own_receipts_.empty())
+      own_receipts_.pop_back();  // it marks that chain's end
     stored_ = {backlog.end.chain, backlog.begin};
     if (base_.chain == stored_.chain && base_.offset < stored_.offset) base_ = {};
     base_due_ = MonotonicNow();
@@ -175,28 +189,60 @@ class Follower {
   absl::Status CollectBase() {
     if (job_ == nullptr) return absl::OkStatus();
     BaseJob::News news = job_->TakeNews();
-    if (news.accepted) accepted_ = *std::move(news.accepted);
+    if (news.accepted) {
+      accepted_ = *std::move(news.accepted);
+      known_receipts_.merge(accepted_.receipts);
+    }
     if (news.stored) {
       const FoundBackup& made = news.stored->backup;
       base_ = made.list.chain.value_or(ChainPlace());
+      listing_due_ = MonotonicNow();
       Say(absl::StrCat(made.path.string(), ": ", made.list.Describe(), "; ", SizeText(made.list.bytes()), ", of which ",
                        SizeText(news.stored->copied_bytes), " had to be uploaded"));
     }
-    if (!news.removed.ok()) Say(absl::StrCat(news.removed.status().message(), ". Retrying after the next base"));
-    if (news.removed.value_or(0) > 0) Say(absl::StrCat("old backups removed: ", *news.removed));
+    const Pruned pruned = news.pruned.value_or(Pruned());
+    if (!news.pruned.ok()) Say(absl::StrCat(news.pruned.status().message(), ". Retrying after the next base"));
+    if (pruned.removed > 0) Say(absl::StrCat("old backups removed: ", pruned.removed));
+    if (!pruned.note.empty()) Say(pruned.note);
     if (!news.end) return absl::OkStatus();
     job_.reset();
     const bool is_refused = IsBackupRefusal(*news.end);
-    if (!news.end->ok() || !has_base()) {
-      base_due_ = MonotonicNow() + (has_base() || is_refused ? kLongRetry : kFirstBaseRetry);
+    const bool is_following = has_base() && is_accepted();
+    if (!news.end->ok() || !is_following) {
+      base_due_ = MonotonicNow() + (is_following || is_refused ? kLongRetry : kFirstBaseRetry);
     }
     if (is_refused) {
       accepted_ = {};
       base_ = {};
+      // The lag must grow even if nobody writes.
+      if (feed_ && !feed_->Poll(stored_.chain, stored_.offset, CommitBuffer::Base::kRefused).ok()) feed_.reset();
       if (!options_.retries_refusals) return *news.end;
     }
     if (!news.end->ok()) Say(absl::StrCat(news.end->message(), ". Retrying"));
     return absl::OkStatus();
+  }
+
+  // Another writer may be a copy of the service. Only a new checkpoint can tell.
+  absl::Status NoticeOtherWriters(const absl::StatusOr<Listing>& receipts) {
+    DAYBOOK_RETURN_IF_ERROR(receipts.status());
+    DAYBOOK_RETURN_IF_ERROR(CollectBase());  // its manifest may be among them
+    listing_due_ = MonotonicNow() + std::max(kIdleListingEvery * options_.upload_every, kErrorRetry);
+    const auto is_known = [this](const auto& receipt) { return known_receipts_.contains(receipt.first); };
+    if (std::ranges::all_of(*receipts, is_known) || !is_accepted()) return absl::OkStatus();
+    Say("another process has written to the repository: checking that this service continues it");
+    job_.reset();
+    accepted_ = {};
+    base_due_ = MonotonicNow();
+    return absl::OkStatus();
+  }
+
+  // Only the newest receipt of a chain is needed. Those that the storage has locked stay until the chain is pruned.
+  void RemoveOldReceipts() {
+    if (own_receipts_.size() <= kReceiptsRemovedTogether) return;
+    std::vector<std::string> old = std::exchange(own_receipts_, {own_receipts_.back()});
+    old.pop_back();
+    if (!repository_->TryToRemove(old)) return;
+    for (const std::string& receipt : old) known_receipts_.erase(receipt);
   }
 
   absl::Status AddErasures() {
@@ -209,11 +255,19 @@ class Follower {
     // A stored erasure must also be in the register, or a restore to an earlier time would undo it.
     if (!accepted_.register_path.empty()) daybook::internal::Sleep(register_delay);
     DAYBOOK_RETURN_IF_ERROR(AddErasures());
+    DAYBOOK_RETURN_IF_ERROR(NoticeOtherWriters(repository_->ListReceipts()));
+    if (!is_accepted()) return absl::OkStatus();
     const Segment segment = {
         backlog.end.chain, backlog.begin, backlog.end.offset, backlog.end.time, accepted_.stored_register.size(),
         has_base()};
     DAYBOOK_RETURN_IF_ERROR(segment.Put(*repository_, std::move(commits)));
+    const std::string receipt = kReceiptObjects + segment.object();
+    known_receipts_.insert(receipt);
+    DAYBOOK_RETURN_IF_ERROR(NoticeOtherWriters(repository_->PutReceipt(segment.object())));
+    if (!is_accepted()) return absl::OkStatus();
     stored_ = backlog.end;
+    own_receipts_.push_back(receipt);
+    RemoveOldReceipts();
     return absl::OkStatus();
   }
 
@@ -226,7 +280,10 @@ class Follower {
   ChainPlace base_;    // the last base that this process has stored
   std::uint64_t reported_end_ = 0;
   AcceptedChain accepted_;
+  std::set<std::string> known_receipts_;
+  std::vector<std::string> own_receipts_;  // of segments, in order
   absl::Duration base_due_;
+  absl::Duration listing_due_;
   bool is_failing_ = false;
   absl::Duration reported_at_;
   std::unique_ptr<BaseJob> job_;  // last, because its thread reads options_

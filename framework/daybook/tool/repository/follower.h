@@ -32,6 +32,8 @@ struct FollowOptions {
 //   2. The service learns that a commit is restorable only after this process has stored a base of its chain, and
 //      every segment since that base. So a follower that was killed, or had another repository, leaves no doubt.
 //   3. Base backups run on a second thread, and do not delay segments.
+//   4. It lists the receipts before and after each segment. An unknown one pauses the uploads until a new checkpoint
+//      has passed the checks. So of two followers that write at once, at least one notices the other.
 absl::Status Follow(const FollowOptions& options, const std::function<bool()>& should_stop, std::ostream& out);
 
 }  // namespace daybook::tool

@@ -25,20 +25,23 @@ class ObjectStore {
  public:
   virtual ~ObjectStore() = default;
 
-  virtual absl::StatusOr<Listing> List() = 0;
+  // `folder` is empty, or ends with a slash. The names include it.
+  virtual absl::StatusOr<Listing> List(const std::string& folder) = 0;
   // Lists only these objects, as far as they exist.
   virtual absl::StatusOr<Listing> Find(const std::vector<std::string>& names) = 0;
+  // The object appears whole, or not at all.
   virtual absl::Status Put(const std::string& name, std::string_view bytes) = 0;
-  // Stores each file under its key.
+  // Stores each file under its key. An interruption can leave a shorter object.
   virtual absl::Status Upload(const std::map<std::string, std::filesystem::path>& files) = 0;
   // Makes the objects readable under their names in an empty folder. After an error, some may be there.
-  // kDataLoss: at least one is damaged, so that it cannot be decrypted.
+  // kDataLoss for one name: it has arrived completely, and cannot be decrypted. For several: one of them may be such.
   virtual absl::Status Download(const std::vector<std::string>& names, const std::filesystem::path& into) = 0;
   virtual absl::Status Remove(const std::vector<std::string>& names) = 0;
 };
 
-// Where a folder's objects are while they are written. Their names start with a time.
+// Where objects on a file system are while they are written. Their names start with a time.
 inline constexpr char kUnfinishedObjects[] = "unfinished/";
+std::string NewUnfinishedName();
 
 std::unique_ptr<ObjectStore> NewFolderObjects(const std::filesystem::path& folder);
 

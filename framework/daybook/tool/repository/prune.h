@@ -6,21 +6,24 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/core/timestamp.h"
+#include "daybook/store/internal/commit_buffer.h"
 #include "daybook/tool/repository/repository.h"
 
 namespace daybook::tool {
 
-struct PruneOptions {
-  absl::Duration keep_for;
-  Timestamp now;
-  std::string live_chain = {};  // the service's current chain, which may get more segments
+// Buckets have no lock, so a restore or a backup may still be using what has just been replaced.
+inline constexpr absl::Duration kKeepForMin = absl::Hours(24);
+
+struct Pruned {
+  std::size_t removed = 0;
+  std::string note = {};  // says why backups were kept although the clock calls them expired
 };
 
-// Removes the backups that no time within `keep_for` needs, and returns their number. It keeps the last consistent
-// one. Buckets have no lock, so it also spares backups that were superseded within a day, and objects without a
-// manifest for a week. It can be interrupted at any point. Thread safety: a free function.
-absl::StatusOr<std::size_t> Prune(const Repository& repository, const PruneOptions& options);
+// Removes the backups that no time within `keep_for` needs, by their ProvenAges. It keeps the last consistent one, the
+// last base of the `present` chain, and for a week the objects without a manifest. It can be interrupted at any point.
+// Thread safety: a free function.
+absl::StatusOr<Pruned> Prune(const Repository& repository, absl::Duration keep_for,
+                             const store::internal::ChainPlace& present);
 
 }  // namespace daybook::tool
 

@@ -6,12 +6,15 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/json.hpp>
 #include <cerrno>
 #include <csignal>
 #include <iostream>
+#include <optional>
 #include <system_error>
 #include <utility>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -19,6 +22,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/internal/wait.h"
@@ -120,8 +124,8 @@ std::string LastMessageOf(const std::string& errors) {
   return message.substr(0, kRcloneErrorBytesMax);
 }
 
-// rclone reports damage in the last block of an encrypted object as an unexpected end.
-bool ShowsDamage(const std::string& errors) {
+// These words prove nothing after a download: a broken connection looks like damage in the last encrypted block.
+bool SuggestsDamage(const std::string& errors) {
   constexpr std::array kSigns = {"failed to authenticate decrypted block",
                                  "not an encrypted file",
                                  "too short to be encrypted",
@@ -132,31 +136,52 @@ bool ShowsDamage(const std::string& errors) {
 }
 
 // Each line is a size, a space and a name.
-absl::StatusOr<Listing> ParseListing(const std::string& output) {
+absl::StatusOr<Listing> ParseListing(const std::string& output, const std::string& folder) {
   Listing listing;
   for (const absl::string_view line : absl::StrSplit(output, '\n', absl::SkipEmpty())) {
     const std::pair<std::string, std::string> fields = absl::StrSplit(line, absl::MaxSplits(' ', 1));
-    if (!absl::SimpleAtoi(fields.first, &listing[fields.second])) {
+    if (!absl::SimpleAtoi(fields.first, &listing[folder + fields.second])) {
       return absl::UnavailableError(absl::StrCat("rclone lists an object without its size: ", line));
     }
   }
   return listing;
 }
 
+struct RemoteFeatures {
+  bool can_rename = false;  // like a file system, which also shows unfinished files. A bucket does neither
+  std::string crypt;        // the name of the remote that encrypts; "" if there is none
+};
+
+absl::StatusOr<RemoteFeatures> ParseRemoteFeatures(const std::string& output) {
+  try {
+    const boost::json::value all = boost::json::parse(output);
+    const std::string name(all.at("Name").as_string());
+    const bool encrypts = all.at("String").as_string().starts_with("Encrypted drive");
+    return RemoteFeatures{all.at("Features").at("Move").as_bool(), encrypts ? name.substr(0, name.find('{')) : ""};
+  } catch (const std::exception& error) {
+    return absl::UnavailableError(absl::StrCat("`rclone backend features` has an unknown format: ", error.what()));
+  }
+}
+
 class RcloneObjects final : public ObjectStore {
  public:
   RcloneObjects(std::string remote, std::stop_token stop) : remote_(std::move(remote)), stop_(std::move(stop)) {}
 
-  absl::StatusOr<Listing> List() override { return ListWith({"--fast-list"}, ""); }
+  absl::StatusOr<Listing> List(const std::string& folder) override { return ListWith({"--fast-list"}, folder, ""); }
 
   absl::StatusOr<Listing> Find(const std::vector<std::string>& names) override {
-    return ListWith({"--files-from-raw=-", "--no-traverse"}, Lines(names));
+    return ListWith({"--files-from-raw=-", "--no-traverse"}, "", Lines(names));
   }
 
+  // Unlike rcat, copyto sends a checksum and retries. It needs a file, which its standard input is.
   absl::Status Put(const std::string& name, std::string_view bytes) override {
-    const bool is_root = remote_.ends_with(':') || remote_.ends_with('/');
-    const std::string object = absl::StrCat(remote_, is_root ? "" : "/", name);
-    return Run({"rcat", absl::StrCat("--size=", bytes.size())}, {object}, bytes).status();
+    DAYBOOK_ASSIGN_OR_RETURN(const RemoteFeatures remote, Features());
+    const std::string first = remote.can_rename && !bytes.empty() ? NewUnfinishedName() : name;
+    DAYBOOK_RETURN_IF_ERROR(
+        Run({"copyto", "--copy-links", "--no-check-dest"}, {PathOfDescriptor(STDIN_FILENO), PathOf(first)}, bytes)
+            .status());
+    if (first == name) return absl::OkStatus();
+    return Run({"moveto", "--no-check-dest"}, {PathOf(first), PathOf(name)}, "").status();
   }
 
   absl::Status Upload(const std::map<std::string, fs::path>& files) override {
@@ -171,9 +196,8 @@ class RcloneObjects final : public ObjectStore {
   }
 
   absl::Status Download(const std::vector<std::string>& names, const fs::path& into) override {
-    return Run({"copy", "--files-from-raw=-", "--no-traverse", "--no-check-dest", "--transfers=16"},
-               {remote_, fs::absolute(into).string()}, Lines(names))
-        .status();
+    const absl::Status copied = CopyFromRemote("--transfers=16", names, into, absl::StatusCode::kDataLoss);
+    return absl::IsDataLoss(copied) && names.size() == 1 ? DownloadThenDecrypt(names.front(), into) : copied;
   }
 
   absl::Status Remove(const std::vector<std::string>& names) override {
@@ -184,23 +208,61 @@ class RcloneObjects final : public ObjectStore {
  private:
   static std::string Lines(const std::vector<std::string>& names) { return absl::StrJoin(names, "\n") + "\n"; }
 
-  absl::StatusOr<Listing> ListWith(std::vector<std::string> options, std::string_view input) const {
-    options.insert(options.begin(), {"lsf", "--recursive", "--files-only", "--format=sp", "--separator= "});
-    const absl::StatusOr<std::string> output = Run(std::move(options), {remote_}, input);
-    if (absl::IsNotFound(output.status())) return Listing();
-    DAYBOOK_RETURN_IF_ERROR(output.status());
-    return ParseListing(*output);
+  std::string PathOf(const std::string& name) const {
+    const bool is_root = remote_.ends_with(':') || remote_.ends_with('/');
+    return absl::StrCat(remote_, is_root || name.empty() ? "" : "/", name);
   }
 
-  // Returns the standard output. kNotFound: the bucket or folder does not exist. kDataLoss: as for Download.
+  absl::StatusOr<RemoteFeatures> Features() {
+    const absl::MutexLock lock(&mu_);
+    if (features_) return *features_;
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string output, Run({"backend", "features"}, {remote_}, ""));
+    DAYBOOK_ASSIGN_OR_RETURN(const RemoteFeatures features, ParseRemoteFeatures(output));
+    features_ = features;
+    return features;
+  }
+
+  // The caller compares its own checksums, so rclone need not.
+  absl::Status CopyFromRemote(const char* option, const std::vector<std::string>& names, const fs::path& into,
+                              absl::StatusCode if_damage_is_suggested) const {
+    return Run({"copy", "--files-from-raw=-", "--no-traverse", "--no-check-dest", "--ignore-checksum", option},
+               {remote_, fs::absolute(into).string()}, Lines(names), if_damage_is_suggested)
+        .status();
+  }
+
+  // Only the first step uses the network, so only the second can find damage.
+  absl::Status DownloadThenDecrypt(const std::string& name, const fs::path& into) {
+    DAYBOOK_ASSIGN_OR_RETURN(const RemoteFeatures remote, Features());
+    if (remote.crypt.empty()) return CopyFromRemote("--transfers=1", {name}, into, absl::StatusCode::kUnavailable);
+    DAYBOOK_ASSIGN_OR_RETURN(const ScratchFolder raw, ScratchFolder::Make(fs::absolute(into)));
+    DAYBOOK_RETURN_IF_ERROR(
+        CopyFromRemote("--crypt-no-data-encryption", {name}, raw.path(), absl::StatusCode::kUnavailable));
+    DAYBOOK_RETURN_IF_ERROR(Rename(raw.path() / name, raw.path() / "object.bin"));
+    return Run({"copyto", "--crypt-remote=" + raw.path().string(), "--crypt-filename-encryption=off"},
+               {remote.crypt + ":object", fs::absolute(into / name).string()}, "", absl::StatusCode::kDataLoss)
+        .status();
+  }
+
+  absl::StatusOr<Listing> ListWith(std::vector<std::string> options, const std::string& folder,
+                                   std::string_view input) const {
+    options.insert(options.begin(), {"lsf", "--recursive", "--files-only", "--format=sp", "--separator= "});
+    const absl::StatusOr<std::string> output = Run(std::move(options), {PathOf(folder)}, input);
+    if (absl::IsNotFound(output.status())) return Listing();
+    DAYBOOK_RETURN_IF_ERROR(output.status());
+    return ParseListing(*output, folder);
+  }
+
+  // Returns the standard output. kNotFound: the bucket or folder does not exist.
   absl::StatusOr<std::string> Run(std::vector<std::string> command, const std::vector<std::string>& paths,
-                                  std::string_view input) const {
+                                  std::string_view input,
+                                  absl::StatusCode if_damage_is_suggested = absl::StatusCode::kUnavailable) const {
     const std::string action = command.front();
     command.insert(command.begin(), "rclone");
-    // rclone's own limits would hide an outage for many minutes.
+    // rclone's own limits would hide an outage for many minutes. With several streams, an unfinished file can
+    // already have its full size.
     command.insert(command.end(),
                    {"--ask-password=false", "--contimeout=15s", "--timeout=1m", "--retries=2", "--low-level-retries=3",
-                    "--stats=3s", "--stats-one-line", "--stats-log-level=NOTICE", "--"});
+                    "--multi-thread-streams=0", "--stats=3s", "--stats-one-line", "--stats-log-level=NOTICE", "--"});
     command.insert(command.end(), paths.begin(), paths.end());
     DAYBOOK_ASSIGN_OR_RETURN(Finished finished, RunToEnd(std::move(command), input, stop_));
     if (finished.code == 0) return std::move(finished.output);
@@ -211,12 +273,14 @@ class RcloneObjects final : public ObjectStore {
     }
     const std::string text =
         absl::StrCat("rclone ", action, " failed for ", remote_, ": ", LastMessageOf(finished.errors));
-    if (paths.front() == remote_ && action == "copy" && ShowsDamage(finished.errors)) return absl::DataLossError(text);
+    if (SuggestsDamage(finished.errors)) return absl::Status(if_damage_is_suggested, text);
     return finished.code == kRcloneFolderNotFound ? absl::NotFoundError(text) : absl::UnavailableError(text);
   }
 
   const std::string remote_;
   const std::stop_token stop_;
+  absl::Mutex mu_;
+  std::optional<RemoteFeatures> features_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "daybook/tool/repository/repository.h"
 
 #include <algorithm>
+#include <iostream>
 #include <system_error>
 #include <utility>
 
@@ -31,7 +32,7 @@ constexpr std::size_t kTransferObjectsMax = 2000;
 
 bool BelongsToRepository(const std::string& object) {
   return std::ranges::any_of(std::initializer_list<const char*>{kManifestObjects, kFileObjects, kRegisterObjects,
-                                                                kSegmentObjects, kUnfinishedObjects},
+                                                                kSegmentObjects, kReceiptObjects, kUnfinishedObjects},
                              [&](const char* folder) { return object.starts_with(folder); });
 }
 
@@ -90,7 +91,7 @@ absl::StatusOr<Repository> Repository::Open(const std::string& name, IfEmpty if_
 }
 
 absl::Status Repository::Create() const {
-  DAYBOOK_ASSIGN_OR_RETURN(const Listing listing, objects_->List());
+  DAYBOOK_ASSIGN_OR_RETURN(const Listing listing, objects_->List(""));
   for (const auto& [object, bytes] : listing) {
     if (BelongsToRepository(object)) continue;
     return BackupRefusal(absl::StrCat(name_, " is not empty: it holds ", object, ". Name a new path for a repository"));
@@ -122,7 +123,7 @@ std::string Repository::PathOf(const std::string& object) const {
 }
 
 absl::StatusOr<Listing> Repository::List() const {
-  DAYBOOK_ASSIGN_OR_RETURN(Listing listing, objects_->List());
+  DAYBOOK_ASSIGN_OR_RETURN(Listing listing, objects_->List(""));
   DAYBOOK_RETURN_IF_ERROR(CheckMarked(listing));
   return listing;
 }
@@ -140,6 +141,21 @@ absl::Status Repository::Put(const std::string& object, std::string_view bytes) 
   DAYBOOK_RETURN_IF_ERROR(objects_->Put(object, bytes));
   DAYBOOK_ASSIGN_OR_RETURN(const Listing listing, objects_->Find({object, kRepositoryFile}));
   return CheckStored({{object, bytes.size()}}, listing);
+}
+
+absl::StatusOr<Listing> Repository::ListReceipts() const { return objects_->List(kReceiptObjects); }
+
+absl::StatusOr<Listing> Repository::PutReceipt(const std::string& object) const {
+  const std::string receipt = kReceiptObjects + object;
+  DAYBOOK_RETURN_IF_ERROR(objects_->Put(receipt, ""));
+  DAYBOOK_ASSIGN_OR_RETURN(Listing receipts, ListReceipts());
+  if (receipts.contains(receipt)) return receipts;
+  return absl::UnavailableError(PathOf(receipt) +
+                                " was uploaded, but is not listed. Check the storage, and run the command again");
+}
+
+absl::StatusOr<Listing> Repository::Find(const std::vector<std::string>& objects) const {
+  return objects_->Find(objects);
 }
 
 absl::Status Repository::Upload(const std::map<std::string, fs::path>& files) const {
@@ -164,7 +180,15 @@ absl::Status Repository::Remove(const std::vector<std::string>& objects) const {
   DAYBOOK_RETURN_IF_ERROR(objects_->Remove(objects));
   DAYBOOK_ASSIGN_OR_RETURN(const Listing left, objects_->Find(objects));
   if (left.empty()) return absl::OkStatus();
-  return absl::UnavailableError(PathOf(left.begin()->first) + " cannot be removed. Check the storage's permissions");
+  return absl::UnavailableError(
+      PathOf(left.begin()->first) +
+      " cannot be removed. Check the storage's permissions, and that it locks objects for less than --keep_for");
+}
+
+bool Repository::TryToRemove(const std::vector<std::string>& objects) const {
+  const absl::Status removed = Remove(objects);
+  if (!removed.ok()) std::cerr << absl::StrCat("objects that are no longer needed stay: ", removed.message(), "\n");
+  return removed.ok();
 }
 
 absl::StatusOr<fs::path> Repository::CheckDownload(const std::string& object, const Listing& listing,

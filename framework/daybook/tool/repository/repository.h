@@ -23,12 +23,16 @@
 //   1. An object never changes, and its name has the time at which it was written.
 //   2. A manifest is written after a listing has shown all its files, and is removed before them.
 //   3. An erasure is stored before any manifest or segment that counts it.
+//   4. A receipt is written after its manifest or segment, and is removed before it.
 namespace daybook::tool {
 
 inline constexpr char kManifestObjects[] = "backups/";
 inline constexpr char kFileObjects[] = "files/";
 inline constexpr char kRegisterObjects[] = "erasures/";
 inline constexpr char kSegmentObjects[] = "segments/";
+// A receipt is an empty object, named after a recent manifest or segment. It reveals the loss of that object, and tells
+// a follower of other writers.
+inline constexpr char kReceiptObjects[] = "receipts/";
 
 // An error that lasts until an operator acts, so a continuous backup does not retry it.
 absl::Status BackupRefusal(absl::string_view message);
@@ -60,11 +64,18 @@ class Repository {
 
   absl::StatusOr<Listing> List() const;
   absl::Status Put(const std::string& object, std::string_view bytes) const;
+  absl::StatusOr<Listing> ListReceipts() const;
+  // Writes the receipt for a stored object, and returns all receipts.
+  absl::StatusOr<Listing> PutReceipt(const std::string& object) const;
+  // Lists only these objects, as far as they exist.
+  absl::StatusOr<Listing> Find(const std::vector<std::string>& objects) const;
   // Shows progress. The caller checks the result with CheckStored.
   absl::Status Upload(const std::map<std::string, std::filesystem::path>& files) const;
   // Checks that `listing` has the expected objects, with their sizes.
   absl::Status CheckStored(const Listing& expected, const Listing& listing) const;
   absl::Status Remove(const std::vector<std::string>& objects) const;
+  // For objects that do no harm if the storage has locked them. Reports a failure on standard error.
+  bool TryToRemove(const std::vector<std::string>& objects) const;
 
   // Visits the objects in order, and stops at the visitor's first error. They are downloaded in batches, into a scratch
   // folder in `room`. Shows progress.

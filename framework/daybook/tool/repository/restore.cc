@@ -13,6 +13,7 @@
 #include "daybook/tool/backup_history.h"
 #include "daybook/tool/files.h"
 #include "daybook/tool/repository/chain_replay.h"
+#include "daybook/tool/repository/forks.h"
 #include "daybook/tool/repository/restore_plan.h"
 #include "daybook/tool/repository/stored_register.h"
 #include "daybook/tool/restore_folder.h"
@@ -80,9 +81,13 @@ absl::StatusOr<Restored> RestoreFromRepository(const Repository& repository, con
   DAYBOOK_ASSIGN_OR_RETURN(const auto target, RestoreFolder::Begin(into));
   const fs::path& work = target->work();
   const fs::path data = target->data();
-  DAYBOOK_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Read(repository, options.skipped));
-  DAYBOOK_ASSIGN_OR_RETURN(const RestorePlan plan, PlanRestore(repository, catalog, options.before));
-  Restored restored = {.until = plan.until};
+  DAYBOOK_ASSIGN_OR_RETURN(Catalog catalog, Catalog::Read(repository, options.skipped));
+  DAYBOOK_RETURN_IF_ERROR(catalog.ReadChainEnds(repository));
+  const std::vector<Span> spans = catalog.Spans();
+  DAYBOOK_ASSIGN_OR_RETURN(const RestorePlan plan,
+                           PlanRestore(repository, catalog, spans, options.before, options.span));
+  DAYBOOK_RETURN_IF_ERROR(CheckIsConsistent(*plan.base, options.if_inconsistent, "Nothing was restored."));
+  Restored restored = {.until = plan.until, .is_time_doubtful = plan.is_time_doubtful};
   DAYBOOK_ASSIGN_OR_RETURN(auto erasures, ReadErasures(repository, catalog, options));
   DAYBOOK_ASSIGN_OR_RETURN(restored.backup, ReadManifest(repository, catalog.listing, *plan.base));
   DAYBOOK_RETURN_IF_ERROR(DownloadBase(repository, catalog.listing, restored.backup, data, work));
@@ -90,6 +95,8 @@ absl::StatusOr<Restored> RestoreFromRepository(const Repository& repository, con
   if (!restored.backup.list.logs.empty()) {
     FoundBackup replayed = {data, {.logs = restored.backup.list.logs}};
     DAYBOOK_RETURN_IF_ERROR(AddMarks(replayed));
+    DAYBOOK_ASSIGN_OR_RETURN(const Span* const rival, FindUncontinued(replayed, plan.earlier));
+    if (rival != nullptr) return TwoHistories(repository, *rival, *plan.span);
     restored.backup.list.logs = replayed.list.logs;
     DAYBOOK_RETURN_IF_ERROR(RequestNewTimeline(data));
   }

@@ -17,11 +17,14 @@ struct RestoreOptions {
   std::optional<Timestamp> before = std::nullopt;
   std::string erasure_register = {};   // see RestoreRegister; required if the service keeps a second copy
   std::set<std::string> skipped = {};  // objects to ignore; "erasures" accepts an incomplete register
+  std::string span = {};               // the operator's choice
+  IfInconsistent if_inconsistent = IfInconsistent::kRefuse;
 };
 
 struct Restored {
-  FoundBackup backup;  // the base, with the positions that the logs have reached
-  Timestamp until;     // every write that was acknowledged before is restored
+  FoundBackup backup;             // the base, with the positions that the logs have reached
+  Timestamp until;                // every write that was acknowledged before is restored
+  bool is_time_doubtful = false;  // `until` is from a clock that another one contradicts
 };
 
 // Makes a data directory in `into`, which is empty or holds an unfinished restore. Until this has succeeded, no service

@@ -5,41 +5,85 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
+#include "daybook/tool/repository/forks.h"
+#include "daybook/tool/repository/recorded_times.h"
 
 namespace daybook::tool {
 namespace {
 
-// The newest span, or a chain of the same timeline that has continued past it.
-const Span& LatestSpan(const std::vector<Span>& spans) {
-  const Span* latest = &spans.back();
-  if (!latest->chain.empty()) return *latest;
-  for (const Span& span : spans) {
-    const bool has_timeline = span.backups.back()->list.timeline() == spans.back().backups.back()->list.timeline();
-    if (!span.chain.empty() && has_timeline && span.until > latest->until) latest = &span;
-  }
-  return *latest;
-}
+using SpanChoice = std::vector<const Span*>;
 
-absl::StatusOr<const Span*> SpanAt(const Repository& repository, const std::vector<Span>& spans, Timestamp time) {
-  const Span* covering = nullptr;
-  const Span* earlier = nullptr;
-  const Span* later = nullptr;
-  for (const Span& span : spans) {
-    if (span.from > time) {
-      if (later == nullptr || span.from < later->from) later = &span;
-    } else if (span.until >= time) {
-      covering = &span;
-    } else if (earlier == nullptr || span.until >= earlier->until) {
-      earlier = &span;
+// The newest span, or an earlier one of the same timeline that has continued past it.
+const Span* LatestSpan(const SpanChoice& spans) {
+  const Span* latest = spans.back();
+  for (const Span* const span : spans) {
+    const bool began_earlier = ManifestOf(*span->backups.front()) < ManifestOf(*latest->backups.front());
+    const auto is_ahead = [&](const auto& own) {
+      return !latest->end.contains(own.first) || own.second.position > latest->end.at(own.first).position;
+    };
+    if (began_earlier && !latest->last().is_contested && span->last().timeline() == latest->last().timeline() &&
+        std::ranges::any_of(span->end, is_ahead)) {
+      latest = span;
     }
   }
-  if (covering != nullptr) return covering;
-  const bool is_continuous = std::ranges::any_of(spans, [](const Span& span) { return !span.chain.empty(); });
-  if (earlier != nullptr && !is_continuous) return earlier;
+  return latest;
+}
+
+absl::Status NotCovered(const Repository& repository, const std::vector<Span>& all, const SpanChoice& spans,
+                        Timestamp time) {
+  std::optional<Timestamp> earlier;
+  std::optional<Timestamp> later;
+  for (const Span* const span : spans) {
+    if (span->from > time && (!later || span->from < *later)) later = span->from;
+    if (span->until < time && (!earlier || span->until > *earlier)) earlier = span->until;
+  }
   std::string text = absl::StrCat(repository.name(), " does not cover ", FormatTimestamp(time), ".");
-  if (earlier != nullptr) absl::StrAppend(&text, " The nearest earlier time is ", FormatTimestamp(earlier->until), ".");
-  if (later != nullptr) absl::StrAppend(&text, " The nearest later time is ", FormatTimestamp(later->from), ".");
-  return absl::NotFoundError(text + " Pass such a time to --before, or omit it for the latest");
+  if (earlier) absl::StrAppend(&text, " The nearest earlier time is ", FormatTimestamp(*earlier), ".");
+  if (later) absl::StrAppend(&text, " The nearest later time is ", FormatTimestamp(*later), ".");
+  absl::StrAppend(&text, " Pass such a time to --before, or omit it for the latest");
+  if (std::ranges::any_of(all, [&](const Span& span) { return IsMisdated(span, all); })) {
+    absl::StrAppend(&text, ". The service's clock was stepped; daybook verify lists the spans with other times");
+  }
+  return absl::NotFoundError(text);
+}
+
+absl::StatusOr<const Span*> SpanAt(const Repository& repository, const std::vector<Span>& all, const SpanChoice& spans,
+                                   Timestamp time) {
+  const bool is_continuous = std::ranges::any_of(spans, [](const Span* span) { return !span->chain.empty(); });
+  const Span* covering = nullptr;
+  for (const Span* const span : spans) {
+    if (span->from <= time && (span->until >= time || !is_continuous)) covering = span;
+  }
+  if (covering == nullptr) return NotCovered(repository, all, spans, time);
+  return covering;
+}
+
+absl::StatusOr<const Span*> ChooseSpan(const Repository& repository, const std::vector<Span>& all,
+                                       std::optional<Timestamp> before, const std::string& chosen) {
+  if (all.empty()) return absl::NotFoundError(repository.name() + " holds no finished backup");
+  SpanChoice spans;
+  for (const Span& span : all) {
+    if (chosen.empty() ? !span.is_superseded : span.name() == chosen) spans.push_back(&span);
+  }
+  if (spans.empty()) {
+    return absl::NotFoundError(
+        absl::StrCat(repository.name(), " has no span ", chosen, ". daybook verify --json lists them"));
+  }
+  if (before) return SpanAt(repository, all, spans, *before);
+  return LatestSpan(spans);
+}
+
+// Returns the other spans of the timeline whose events the restored log must have.
+SpanChoice SpansToContinue(const std::vector<Span>& spans, const Span& span, std::optional<Timestamp> before) {
+  SpanChoice earlier;
+  for (const Span& other : spans) {
+    if (other.name() == span.name() || other.is_superseded || other.last().timeline() != span.last().timeline())
+      continue;
+    // A clock that was behind for a while gives later events earlier times.
+    const bool is_explained = other.process() == span.process() && IsMisdated(other, spans);
+    if (!before || (other.until <= *before && !is_explained)) earlier.push_back(&other);
+  }
+  return earlier;
 }
 
 // Adds the segments from the base to `plan.until`.
@@ -77,7 +121,12 @@ absl::Status AddSegments(const Repository& repository, const Catalog& catalog, c
 absl::Status CheckNoneIsUnreadable(const Catalog& catalog, const FoundBackup* base, std::optional<Timestamp> before) {
   for (const auto& [object, error] : catalog.unreadable) {
     if (base != nullptr && object < ManifestOf(*base)) continue;
-    if (before && TimeOfObject(object) > before) continue;
+    // After a step back, a manifest is named after its predecessor's time instead of its own.
+    const Timestamp named = TimeOfObject(object).value_or(Timestamp());
+    const std::string predecessor =
+        absl::StrCat(kManifestObjects, TimeInName(Timestamp::FromMicros(named.micros() - 1)), ".json");
+    if (before && named > *before && !catalog.listing.contains(predecessor)) continue;
+    if (absl::IsUnavailable(error)) return error;
     return {error.code(), absl::StrCat(error.message(), ". To restore without it, add --skip=", object)};
   }
   return absl::OkStatus();
@@ -97,30 +146,66 @@ absl::Status CheckNoBaseIsMissing(const Repository& repository, const Catalog& c
   return absl::OkStatus();
 }
 
+absl::Status CheckEndIsNotLost(const Repository& repository, const Catalog& catalog, const RestorePlan& plan) {
+  if (!plan.base->list.chain) return absl::OkStatus();
+  const std::uint64_t reached = plan.segments.empty() ? plan.base->list.chain->offset : plan.segments.back().end;
+  for (const Segment& lost : catalog.lost_segments) {
+    if (lost.chain != plan.span->chain || lost.end <= reached) continue;
+    return WithLastReachable(
+        absl::DataLossError(absl::StrCat("the newest segments are missing: ", repository.PathOf(lost.object()),
+                                         " was uploaded, but is gone")),
+        plan.until);
+  }
+  return absl::OkStatus();
+}
+
+// Refuses to make a choice that only the operator can make.
+absl::Status CheckChoice(const Repository& repository, const Catalog& catalog, const std::vector<Span>& spans,
+                         const Span& span, std::optional<Timestamp> before) {
+  const Span& newest = spans.back();
+  if (newest.last().is_contested && span.last().timeline() == newest.last().timeline() &&
+      span.name() != newest.name() && span.IsBeyond(newest.last())) {
+    return TwoHistories(repository, newest, span);
+  }
+  const std::string doubt = before ? DoubtAbout(catalog, spans, span, *before) : "";
+  if (!before || doubt.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(repository.name(), " cannot tell which writes came before ", FormatTimestamp(*before), ": ", doubt,
+                   ". To restore by the times that one span has recorded, name it, as in --span=", span.name()));
+}
+
 }  // namespace
 
 absl::Status WithLastReachable(const absl::Status& error, Timestamp reached) {
+  if (!absl::IsDataLoss(error)) return error;
   return {error.code(), absl::StrCat(error.message(), ". The last reachable time is ", FormatTimestamp(reached),
                                      "; pass it to --before")};
 }
 
 absl::StatusOr<RestorePlan> PlanRestore(const Repository& repository, const Catalog& catalog,
-                                        std::optional<Timestamp> before) {
-  const std::vector<Span> spans = catalog.Spans();
-  absl::StatusOr<const Span*> found = absl::NotFoundError(repository.name() + " holds no finished backup");
-  if (!spans.empty()) found = before ? SpanAt(repository, spans, *before) : &LatestSpan(spans);
+                                        const std::vector<Span>& spans, std::optional<Timestamp> before,
+                                        const std::string& chosen) {
+  const absl::StatusOr<const Span*> found = ChooseSpan(repository, spans, before, chosen);
   if (!found.ok()) {
     DAYBOOK_RETURN_IF_ERROR(CheckNoneIsUnreadable(catalog, nullptr, before));
     return found.status();
   }
   const Span& span = **found;
-  RestorePlan plan = {.base = span.backups.front(), .until = std::min(before.value_or(span.until), span.until)};
+  RestorePlan plan = {
+      .base = span.backups.front(), .until = std::min(before.value_or(span.until), span.until), .span = &span};
   for (const FoundBackup* const base : span.backups) {
     if (TimeOf(*base) <= plan.until) plan.base = base;
   }
   DAYBOOK_RETURN_IF_ERROR(CheckNoneIsUnreadable(catalog, plan.base, before));
-  if (!before) DAYBOOK_RETURN_IF_ERROR(CheckNoBaseIsMissing(repository, catalog, spans, plan.until));
+  if (chosen.empty()) {
+    DAYBOOK_RETURN_IF_ERROR(CheckChoice(repository, catalog, spans, span, before));
+    if (!before) DAYBOOK_RETURN_IF_ERROR(CheckNoBaseIsMissing(repository, catalog, spans, plan.until));
+    plan.earlier = SpansToContinue(spans, span, before);
+  }
   DAYBOOK_RETURN_IF_ERROR(AddSegments(repository, catalog, span, plan));
+  if (!before) DAYBOOK_RETURN_IF_ERROR(CheckEndIsNotLost(repository, catalog, plan));
+  plan.is_time_doubtful =
+      chosen.empty() ? IsInFuture(plan.until) : !DoubtAbout(catalog, spans, span, plan.until).empty();
   return plan;
 }
 

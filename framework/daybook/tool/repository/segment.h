@@ -25,6 +25,8 @@ struct Segment {
 
   static std::optional<Segment> Parse(std::string_view object);
   std::string object() const;
+  // The size of the object.
+  std::uint64_t bytes() const { return end - begin + sizeof(std::uint64_t); }
 
   absl::Status Put(const Repository& repository, std::string commits) const;
   // Returns the commits in a download of this object. kDataLoss: it is damaged.

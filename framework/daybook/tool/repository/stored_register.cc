@@ -47,6 +47,7 @@ absl::StatusOr<StoredRegister> StoredRegister::Read(const Repository& repository
     }
     DAYBOOK_ASSIGN_OR_RETURN(const Entries entries, store::internal::ReadRegister(*file));
     stored.entries_.insert(entries.begin(), entries.end());
+    stored.by_entries_[std::set(entries.begin(), entries.end()).size()] = object;
     return absl::OkStatus();
   };
   DAYBOOK_RETURN_IF_ERROR(repository.ForEach(stored.objects_, listing, add));
@@ -62,6 +63,7 @@ absl::Status StoredRegister::Put(const Repository& repository, const Entries& en
   DAYBOOK_ASSIGN_OR_RETURN(const std::string text, ReadFile(file));
   std::string object = absl::StrCat(kRegisterObjects, TimeInName(Clock::System().Now()), "_", checksum);
   DAYBOOK_RETURN_IF_ERROR(repository.Put(object, text));
+  by_entries_[std::set(entries.begin(), entries.end()).size()] = object;
   objects_.push_back(std::move(object));
   entries_.insert(entries.begin(), entries.end());
   return absl::OkStatus();
@@ -85,10 +87,14 @@ absl::Status StoredRegister::Add(const Repository& repository, const std::string
 
 absl::Status StoredRegister::Compact(const Repository& repository) {
   if (objects_.size() <= kRegisterObjectsMax && damaged_.empty()) return absl::OkStatus();
-  const std::vector<std::string> replaced = std::exchange(objects_, {});
-  DAYBOOK_RETURN_IF_ERROR(Put(repository, {entries_.begin(), entries_.end()}));
+  if (!by_entries_.contains(size())) DAYBOOK_RETURN_IF_ERROR(Put(repository, entries()));
+  const std::string whole = by_entries_.at(size());
+  std::vector<std::string> replaced = std::exchange(objects_, {whole});
+  std::erase(replaced, whole);
+  by_entries_ = {{size(), whole}};
   damaged_.clear();
-  return repository.Remove(replaced);
+  repository.TryToRemove(replaced);
+  return absl::OkStatus();
 }
 
 }  // namespace daybook::tool

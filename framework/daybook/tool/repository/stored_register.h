@@ -27,7 +27,7 @@ class StoredRegister {
 
   // Uploads the new entries of a service's register. It reads the file only if its size has changed.
   absl::Status Add(const Repository& repository, const std::string& path);
-  // Replaces many objects, or damaged ones, with a single one.
+  // Replaces many objects, or damaged ones, with a single one. Those that the storage has locked stay.
   absl::Status Compact(const Repository& repository);
 
  private:
@@ -38,6 +38,7 @@ class StoredRegister {
   std::set<store::internal::RegisterEntry> entries_;
   std::vector<std::string> objects_;  // including the damaged ones
   std::map<std::string, absl::Status> damaged_;
+  std::map<std::size_t, std::string> by_entries_;  // an object with so many entries
   std::optional<std::uintmax_t> added_bytes_;
 };
 

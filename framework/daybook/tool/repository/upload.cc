@@ -12,7 +12,6 @@
 #include "daybook/tool/backup_history.h"
 #include "daybook/tool/backup_source.h"
 #include "daybook/tool/files.h"
-#include "daybook/tool/repository/chain_replay.h"
 
 namespace daybook::tool {
 
@@ -22,7 +21,6 @@ namespace {
 
 constexpr absl::Duration kResumeWithin = absl::Hours(6 * 24);  // a day before pruning may remove such an object
 constexpr std::size_t kNameBytesMax = 60;                      // rclone's encryption makes names longer
-constexpr std::size_t kSegmentsComparedMax = 20;
 
 // The part of an object's name after its time.
 std::string ContentName(const BackedUpFile& file) {
@@ -63,8 +61,12 @@ absl::StatusOr<std::unique_ptr<Upload>> Upload::Prepare(Repository repository, U
   std::unique_ptr<Upload> upload(new Upload(std::move(repository), std::move(options), std::move(scratch)));
   // The catalog is read first, so the checkpoint must have everything that it lists.
   DAYBOOK_ASSIGN_OR_RETURN(upload->catalog_, Catalog::Read(upload->repository_));
+  DAYBOOK_RETURN_IF_ERROR(upload->catalog_.ReadChainEnds(upload->repository_));
   DAYBOOK_RETURN_IF_ERROR(upload->OpenSource());
   DAYBOOK_RETURN_IF_ERROR(AsRefusal(upload->CheckHistory()));
+  const absl::Status consistent =
+      CheckIsConsistent(upload->next_, upload->options_.if_inconsistent, "It was not stored.");
+  DAYBOOK_RETURN_IF_ERROR(AsRefusal(WithCatchUpError(consistent, upload->catch_up_error_)));
   DAYBOOK_RETURN_IF_ERROR(upload->AddRegister());
   return upload;
 }
@@ -78,24 +80,27 @@ absl::Status Upload::OpenSource() {
     DAYBOOK_RETURN_IF_ERROR(AddPeerFiles(*source_, nullptr, scratch_.path() / "gathered").status());
   }
   DAYBOOK_ASSIGN_OR_RETURN(next_, DescribeSource(*source_, options_.service));
-  place_ = store::internal::ChainPlace::Parse(
+  next_.list.ordered_at = OrderedAt(source_->taken_at(), catalog_.backups);
+  while (catalog_.unreadable.contains(manifest())) next_.list.ordered_at = OrderedAt("", {next_});
+  const std::optional<store::internal::ChainPlace> place = store::internal::ChainPlace::Parse(
       ReadFile(source_->directory() / store::internal::kChainPlaceFile).value_or(""));
-  if (options_.starts_chain && !place_)
+  if (options_.starts_chain && !place)
     return absl::UnavailableError("the service has restarted without --continuous_backup");
+  present_ = place.value_or(store::internal::ChainPlace{.time = TimeOf(next_)});
   // Any backup of a chain that is followed becomes its base, so that --full replaces a damaged one.
   const auto has_chain = [this](const FoundBackup& other) {
-    return place_ && other.list.chain && other.list.chain->chain == place_->chain;
+    return other.list.chain && other.list.chain->chain == present_.chain;
   };
-  if (options_.starts_chain || std::ranges::any_of(catalog_.backups, has_chain)) next_.list.chain = place_;
+  if (options_.starts_chain || std::ranges::any_of(catalog_.backups, has_chain)) next_.list.chain = place;
   return absl::OkStatus();
 }
 
-absl::Status Upload::CheckHistory() const {
+absl::Status Upload::CheckHistory() {
   DAYBOOK_ASSIGN_OR_RETURN(const SourceKind kind, CheckSource(*source_, options_.service));
   // A manifest that could not be downloaded may be the one that this backup must continue.
   for (const auto& [object, error] : catalog_.unreadable) {
     const bool is_newest = catalog_.backups.empty() || object > ManifestOf(catalog_.backups.back());
-    if (is_newest && !absl::IsDataLoss(error)) return error;
+    if (absl::IsUnavailable(error) || (is_newest && !absl::IsDataLoss(error))) return error;
   }
   if (catalog_.backups.empty()) return absl::OkStatus();
   if (kind == SourceKind::kNotYetStarted) {  // its segments would bring a timeline that nobody has accepted
@@ -103,51 +108,68 @@ absl::Status Upload::CheckHistory() const {
                                                " was restored or promoted, and has not begun its new ",
                                                "timeline. No backup was made. Wait until the service is ready"));
   }
-  DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(next_, kind, catalog_.backups));
-  if (next_.list.timeline() == catalog_.backups.back().list.timeline()) return CheckContinuesSegments();
+  const std::vector<Span> spans = catalog_.Spans();
+  DAYBOOK_ASSIGN_OR_RETURN(Succession succession, FindSuccession(next_, spans));
+  // A replica that lacks events of a backup merely lags.
+  DAYBOOK_RETURN_IF_ERROR(
+      CheckMayAdd(next_, kind, kind == SourceKind::kReplica ? catalog_.backups : succession.others));
   const std::string timeline = store::internal::FormatTimeline(next_.list.timeline());
-  if (timeline == options_.accept_timeline) return absl::OkStatus();
+  if (next_.list.timeline() == catalog_.backups.back().list.timeline() || timeline == options_.accept_timeline) {
+    return CheckSuccession(std::move(succession));
+  }
   return absl::FailedPreconditionError(
       absl::StrCat(options_.service, " was restored or promoted, and is on the new timeline ", timeline,
                    ". No backup was made. If ", "it has replaced the service that ", repository_.name(),
                    " protects, add --accept_timeline=", timeline, ". Back up a trial restore elsewhere"));
 }
 
-// A log that was rolled back can continue the newest base, and still lack the events of later segments.
-absl::Status Upload::CheckContinuesSegments() const {
-  std::vector<Segment> newest;
-  for (const Span& span : catalog_.Spans()) {
-    if (span.chain.empty() || span.backups.back()->list.timeline() != next_.list.timeline()) continue;
-    newest = catalog_.SegmentsOf(span.chain);
+absl::Status Upload::CheckSuccession(Succession succession) {
+  const Span* const rival = succession.rival;
+  if (rival == nullptr || rival->name() == options_.supersede) {
+    next_.list.supersedes = std::move(succession.superseded);
+    return absl::OkStatus();
   }
-  std::ranges::reverse(newest);
-  newest.resize(std::min(newest.size(), kSegmentsComparedMax));
-  std::map<PartitionId, store::internal::LogMark> marks;
-  for (const Segment& segment : newest) {
-    const auto read = [&](std::size_t, const absl::StatusOr<fs::path>& file) -> absl::Status {
-      const absl::StatusOr<std::string> commits = segment.Read(repository_, file);
-      if (absl::IsDataLoss(commits.status())) return absl::OkStatus();  // damage must not prevent a new backup
-      DAYBOOK_RETURN_IF_ERROR(commits.status());
-      DAYBOOK_ASSIGN_OR_RETURN(marks, LastMarksIn(*commits));
-      return absl::OkStatus();
-    };
-    DAYBOOK_RETURN_IF_ERROR(repository_.ForEach({segment.object()}, catalog_.listing, read));
-    if (!marks.empty()) break;
+  const std::string cause =
+      absl::StrCat(options_.service, " does not continue ", rival->Describe(), " of ", repository_.name());
+  const std::string remedy = absl::StrCat("stop the copy's backups, and run once: daybook backup ", options_.service,
+                                          " ", repository_.name(), " --supersede=", rival->name());
+  if (!succession.is_incumbent) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        cause, ". No backup was made. If this service is a copy, back it up elsewhere. If its data was lost or rolled ",
+        "back, restore it into a new directory, or stop it and run `daybook promote`. If it is the real service and a ",
+        "copy has written that span, ", remedy));
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const auto logs, OpenLogs(*source_));
-  for (const auto& log : logs) {
-    const auto mark = marks.extract(log->partition());
-    if (mark.empty()) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const auto lineage, store::internal::LineageOf(*log, mark.mapped()));
-    if (lineage != store::internal::Lineage::kContinues) marks.emplace(mark.key(), mark.mapped());
+  refusal_ = BackupRefusal(absl::StrCat(cause, ", which a copy of it has written while it was running. Restores now ",
+                                        "refuse to choose. If this is the real service, ", remedy));
+  const BackupList& newest = catalog_.backups.back().list;
+  if (newest.is_contested) return refusal_;
+  next_.list.is_contested = true;
+  next_.list.supersedes = newest.supersedes;
+  return absl::OkStatus();
+}
+
+std::string Upload::manifest() const {
+  return absl::StrCat(kManifestObjects, FolderOf(next_.list.ordered_at), ".json");
+}
+
+std::set<std::string> Upload::known_receipts() const {
+  std::set<std::string> receipts = {kReceiptObjects + manifest()};
+  for (const auto& [object, bytes] : catalog_.listing) {
+    if (object.starts_with(kReceiptObjects)) receipts.insert(object);
   }
-  if (marks.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      options_.service, " lacks events of the continuous backup in ", repository_.name(),
-      ", which has reached position ", marks.begin()->second.position.value(), " of partition ",
-      marks.begin()->first.value(), ". No backup was made. ",
-      "If its data was lost or rolled back, restore it into a new directory. To continue from this log, stop the ",
-      "service, run `daybook promote` on its data directory, and start it"));
+  return receipts;
+}
+
+absl::Status Upload::PutManifest() const {
+  DAYBOOK_RETURN_IF_ERROR(repository_.Put(manifest(), FormatBackupList(next_.list)));
+  DAYBOOK_ASSIGN_OR_RETURN(const Listing receipts, repository_.PutReceipt(manifest()));
+  std::vector<std::string> older;
+  for (const auto& [receipt, bytes] : receipts) {
+    if (receipt.starts_with(absl::StrCat(kReceiptObjects, kManifestObjects)) && receipt < kReceiptObjects + manifest())
+      older.push_back(receipt);
+  }
+  repository_.TryToRemove(older);
+  return absl::OkStatus();
 }
 
 absl::Status Upload::AddRegister() {
@@ -207,10 +229,12 @@ absl::StatusOr<Backup> Upload::Finish() {
   // The service may have registered the checkpoint's last erasures only after Prepare.
   if (!register_path_.empty()) DAYBOOK_RETURN_IF_ERROR(register_.Add(repository_, register_path_));
   next_.list.erasures = register_.size();
-  next_.list.ordered_at = OrderedAt(source_->taken_at(), catalog_.backups);
-  const std::string manifest = absl::StrCat(kManifestObjects, FolderOf(next_.list.ordered_at), ".json");
-  DAYBOOK_RETURN_IF_ERROR(repository_.Put(manifest, FormatBackupList(next_.list)));
-  Backup made = {.backup = {repository_.PathOf(manifest), std::move(next_.list), true}};
+  // After a step back, two backups at once can get the same name.
+  if (listing.contains(manifest()))
+    return absl::UnavailableError(repository_.PathOf(manifest()) + " was written meanwhile. Run the command again");
+  DAYBOOK_RETURN_IF_ERROR(PutManifest());
+  DAYBOOK_RETURN_IF_ERROR(refusal_);
+  Backup made = {.backup = {repository_.PathOf(manifest()), std::move(next_.list), true}};
   for (const auto& [object, file] : added) made.copied_bytes += expected.at(object);
   source_.reset();
   return made;

@@ -2,7 +2,7 @@
 #define DAYBOOK_TOOL_REPOSITORY_UPLOAD_H_
 
 #include <memory>
-#include <optional>
+#include <set>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -10,6 +10,7 @@
 #include "daybook/tool/backup.h"
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/repository/catalog.h"
+#include "daybook/tool/repository/forks.h"
 #include "daybook/tool/repository/scratch_folder.h"
 #include "daybook/tool/repository/stored_register.h"
 
@@ -18,9 +19,11 @@ namespace daybook::tool {
 struct UploadOptions {
   std::string service;                // as for DataSource::Open
   std::string accept_timeline = {};   // a timeline that may follow the newest backup's
+  std::string supersede = {};         // a span that the backup need not continue
   std::string erasure_register = {};  // "" = the path that the service has recorded
   bool starts_chain = false;          // the backup is a base for segments
   bool reuses_files = true;           // false repairs a repository with damaged files
+  IfInconsistent if_inconsistent = IfInconsistent::kRefuse;
 };
 
 // Adds a backup to a repository.
@@ -32,14 +35,18 @@ struct UploadOptions {
 class Upload {
  public:
   // Takes a checkpoint, checks that it continues the repository, and uploads the erasure register. If it does not
-  // continue it, the error is a BackupRefusal, and nothing is written.
+  // continue it, the error is a BackupRefusal, and nothing is written. The exception is a service that a copy of
+  // itself has displaced: Finish stores its backup, so that no restore chooses silently, and then returns the refusal.
   static absl::StatusOr<std::unique_ptr<Upload>> Prepare(Repository repository, UploadOptions options);
 
   // Uploads the files that the repository lacks, and then the manifest. Call it once.
   absl::StatusOr<Backup> Finish();
 
-  // Set if the service runs with --continuous_backup.
-  const std::optional<store::internal::ChainPlace>& place() const { return place_; }
+  // The time of the checkpoint. It has a chain if the service runs with --continuous_backup.
+  const store::internal::ChainPlace& present() const { return present_; }
+  bool is_contested() const { return next_.list.is_contested; }
+  // The receipts of the objects that the checkpoint was compared with, and of its own manifest.
+  std::set<std::string> known_receipts() const;
   // See DataSource::CatchUp.
   const std::string& catch_up_error() const { return catch_up_error_; }
   // The file that was uploaded; "" if the service has no register.
@@ -50,8 +57,10 @@ class Upload {
   Upload(Repository repository, UploadOptions options, ScratchFolder scratch);
 
   absl::Status OpenSource();
-  absl::Status CheckHistory() const;
-  absl::Status CheckContinuesSegments() const;
+  absl::Status CheckHistory();
+  absl::Status CheckSuccession(Succession succession);
+  std::string manifest() const;
+  absl::Status PutManifest() const;
   absl::Status AddRegister();
   // Sets each file's checksum and object. Returns the new objects.
   absl::StatusOr<std::map<std::string, std::filesystem::path>> ChooseObjects();
@@ -62,7 +71,8 @@ class Upload {
   Catalog catalog_;
   std::unique_ptr<DataSource> source_;
   std::string catch_up_error_;
-  std::optional<store::internal::ChainPlace> place_;
+  store::internal::ChainPlace present_;
+  absl::Status refusal_;  // of a contested backup
   FoundBackup next_;
   std::string register_path_;
   StoredRegister register_;

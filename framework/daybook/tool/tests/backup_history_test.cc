@@ -40,11 +40,11 @@ class BackupHistoryTest : public ::testing::TestWithParam<Release> {
   std::string Path(const std::string& name) const { return directory_.path() + "/" + name; }
   std::string Backup(const StoredService& service, const std::string& keep = "--keep=1") {
     out_.str("");
-    return std::string(BackupCommand().run({service.data, backups_, keep}, out_).message());
+    return std::string(BackupCommand().run({service.data, backups_, keep, "--accept_inconsistent"}, out_).message());
   }
   // Adds a backup without any check, as if the clock showed `taken_at`.
   fs::path AddBackup(const StoredService& service, const std::string& taken_at = "") {
-    EXPECT_EQ(BackupCommand().run({service.data, Path("single")}, out_), absl::OkStatus());
+    EXPECT_EQ(BackupCommand().run({service.data, Path("single"), "--accept_inconsistent"}, out_), absl::OkStatus());
     const fs::path made = BackupsIn(Path("single")).at(0).path;
     boost::json::object list = boost::json::parse(ReadFile(made / kBackupList).value()).as_object();
     list.erase("checksum");
@@ -152,6 +152,15 @@ TEST_P(BackupHistoryTest, HistoryOutranksTheClock) {
   ASSERT_EQ(Backup(service_, "--keep=2"), "");
   EXPECT_THAT(Events(), ElementsAre(3, 4));
   EXPECT_EQ(NewestEvents(), 4U);
+}
+
+TEST_P(BackupHistoryTest, ATimeThatTheClockWasSetBackPastIsRefused) {
+  service_.Run(1);
+  AddBackup(service_, kFuture);
+  service_.Run(1);
+  ASSERT_EQ(Backup(service_, "--keep=2"), "");
+  const Timestamp now = Clock::System().Now();
+  EXPECT_THAT(FindBackupBefore(backups_, now).status().ToString(), HasSubstr("the clock was set back"));
 }
 
 TEST_P(BackupHistoryTest, AFolderFromBeforeARestoreWithoutTimelinesStaysInUse) {

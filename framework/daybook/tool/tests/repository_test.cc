@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,9 +22,11 @@
 #include "daybook/store/internal/register_file.h"
 #include "daybook/store/rocks/internal/commit_tap.h"
 #include "daybook/testing/temporary_directory.h"
+#include "daybook/tool/backup_command.h"
 #include "daybook/tool/files.h"
 #include "daybook/tool/repository/check.h"
 #include "daybook/tool/repository/prune.h"
+#include "daybook/tool/repository/recorded_times.h"
 #include "daybook/tool/repository/restore.h"
 #include "daybook/tool/repository/upload.h"
 #include "daybook/tool/tests/stored_service.h"
@@ -43,7 +46,7 @@ class InterruptedObjects final : public ObjectStore {
  public:
   InterruptedObjects(const fs::path& folder, int changes) : objects_(NewFolderObjects(folder)), changes_(changes) {}
 
-  absl::StatusOr<Listing> List() override { return objects_->List(); }
+  absl::StatusOr<Listing> List(const std::string& folder) override { return objects_->List(folder); }
   absl::StatusOr<Listing> Find(const std::vector<std::string>& names) override { return objects_->Find(names); }
   absl::Status Download(const std::vector<std::string>& names, const fs::path& into) override {
     return objects_->Download(names, into);
@@ -70,6 +73,15 @@ class InterruptedObjects final : public ObjectStore {
   int changes_;
 };
 
+// Runs like the system's clock, plus `step`.
+class SteppedClock final : public Clock {
+ public:
+  Timestamp Now() const override { return FromAbslTime(ToAbslTime(Clock::System().Now()) + step); }
+  absl::Duration Monotonic() const override { return MonotonicNow(); }
+
+  absl::Duration step;
+};
+
 class RepositoryTest : public ::testing::Test {
  protected:
   RepositoryTest() {
@@ -78,7 +90,7 @@ class RepositoryTest : public ::testing::Test {
   }
 
   std::string Path(const std::string& name) const { return directory_.path() + "/" + name; }
-  void StartChain() { buffer_ = std::make_shared<CommitBuffer>(Clock::System()); }
+  void StartChain() { buffer_ = std::make_shared<CommitBuffer>(clock_); }
 
   absl::StatusOr<Backup> BackUp(const Repository& into, UploadOptions options = {}) const {
     options.service = service_.data;
@@ -86,10 +98,10 @@ class RepositoryTest : public ::testing::Test {
     return upload->Finish();
   }
   // Returns the time of the base.
-  Timestamp AddBase() {
+  Timestamp AddBase(const std::string& supersede = "") {
     const store::internal::ChainPlace place = buffer_->End();
     std::ofstream(fs::path(service_.data) / store::internal::kChainPlaceFile) << place.ToString();
-    EXPECT_EQ(BackUp(repository_, {.starts_chain = true}).status(), absl::OkStatus());
+    EXPECT_EQ(BackUp(repository_, {.supersede = supersede, .starts_chain = true}).status(), absl::OkStatus());
     return place.time;
   }
   // Appends events, and stores them as one segment. `times_` gets a time after each.
@@ -131,6 +143,31 @@ class RepositoryTest : public ::testing::Test {
     fs::remove(repository_.PathOf(object));
     std::ofstream(repository_.PathOf(object)) << bytes;
   }
+  // Continues with a copy of the service, which has its own process. A second call returns to the original.
+  void SwitchMachine() {
+    if (!fs::exists(Path("other"))) CopyFolder(service_.data, Path("other"));
+    fs::rename(service_.data, Path("swapped"));
+    fs::rename(Path("other"), service_.data);
+    fs::rename(Path("swapped"), Path("other"));
+    std::swap(buffer_, other_buffer_);
+    if (buffer_ == nullptr) StartChain();
+  }
+  std::string SpanName() const { return buffer_->End().chain.substr(0, buffer_->End().chain.find('.')); }
+  std::string BaseRefusal() {
+    std::ofstream(fs::path(service_.data) / store::internal::kChainPlaceFile) << buffer_->End().ToString();
+    const absl::Status status = BackUp(repository_, {.starts_chain = true}).status();
+    return IsBackupRefusal(status) ? std::string(status.message()) : "no refusal: " + status.ToString();
+  }
+  // Adds a base from a new process for each day, counted from today. Returns how many backups the last one keeps.
+  std::size_t KeptOf(const std::vector<int>& days, absl::Duration keep_for) {
+    for (const int day : days) {
+      clock_.step = absl::Hours(24 * day);
+      StartChain();
+      AddBase();
+    }
+    note_ = Prune(repository_, keep_for, buffer_->End()).value().note;
+    return ObjectsIn(kManifestObjects).size();
+  }
   Repository InterruptedAfter(int changes) const {
     return {repository_.name(), std::make_shared<InterruptedObjects>(repository_.name(), changes)};
   }
@@ -138,7 +175,10 @@ class RepositoryTest : public ::testing::Test {
   const testing::TemporaryDirectory directory_;
   const StoredService service_ = {Path("data")};
   const Repository repository_ = Repository::Open(Path("repository"), Repository::IfEmpty::kCreate).value();
+  SteppedClock clock_;
   std::shared_ptr<CommitBuffer> buffer_;
+  std::shared_ptr<CommitBuffer> other_buffer_;
+  std::string note_;
   std::map<std::uint64_t, Timestamp> times_;  // by the number of events
 };
 
@@ -244,15 +284,186 @@ TEST_F(RepositoryTest, ALogThatLacksTheEventsOfSegmentsIsRefused) {
   CopyFolder(Path("snapshot"), service_.data);
   const absl::Status refused = BackUp(repository_).status();
   EXPECT_TRUE(IsBackupRefusal(refused));
-  EXPECT_THAT(std::string(refused.message()), HasSubstr("lacks events of the continuous backup"));
+  EXPECT_THAT(std::string(refused.message()), AllOf(HasSubstr("does not continue span"), HasSubstr("promote")));
+}
+
+TEST_F(RepositoryTest, AForkIsNeitherRestoredNorContinuedUntilTheOperatorChooses) {
+  AddBase();
+  const Timestamp shared = AddSegment(1).until;
+  const std::string production = SpanName();
+  SwitchMachine();
+  service_.Run(3);  // so the lengths alone reveal nothing
+  AddBase();
+  const Timestamp in_copy = AddSegment(1).until;
+  const std::string copy = SpanName();
+  SwitchMachine();
+  AddSegment(1);
+  const auto offers_both = AllOf(HasSubstr("--span=" + production), HasSubstr("--span=" + copy));
+  EXPECT_THAT(Restore(), offers_both);
+  EXPECT_THAT(Restore({.before = in_copy}), HasSubstr("--span="));
+  EXPECT_EQ(Restore({.span = production}), "3");
+  EXPECT_EQ(Restore({.span = copy}), "6");
+
+  EXPECT_THAT(BaseRefusal(), HasSubstr("--supersede=" + copy));
+  EXPECT_THAT(Restore(), offers_both);
+  AddBase(copy);
+  AddSegment(1);
+  AddBase();
+  EXPECT_EQ(Restore(), "4");
+  EXPECT_EQ(Restore({.before = shared}), "2");
+  EXPECT_EQ(Restore({.before = in_copy}), "2");
+  SwitchMachine();
+  AddSegment(5);
+  EXPECT_THAT(BaseRefusal(), HasSubstr("--supersede=" + production));
+  EXPECT_EQ(Restore(), "4");
+}
+
+TEST_F(RepositoryTest, AnIdleServiceContestsACopyThatHasContinuedItsLog) {
+  AddBase();
+  SwitchMachine();
+  AddBase();
+  AddSegment(1);
+  const std::string copy = SpanName();
+  SwitchMachine();
+  EXPECT_THAT(BaseRefusal(), HasSubstr("while it was running"));
+  EXPECT_THAT(Restore(), HasSubstr("two histories"));
+  SwitchMachine();
+  EXPECT_THAT(BaseRefusal(), HasSubstr("No backup was made"));
+  SwitchMachine();
+  AddBase(copy);
+  EXPECT_EQ(Restore(), "1");
+  SwitchMachine();
+  EXPECT_THAT(BaseRefusal(), HasSubstr("No backup was made"));
+}
+
+TEST_F(RepositoryTest, AnIdleCopyDoesNotDisplaceTheService) {
+  AddBase();
+  SwitchMachine();
+  AddBase();
+  SwitchMachine();
+  AddSegment(1);
+  EXPECT_EQ(Restore(), "2");
+  SwitchMachine();
+  EXPECT_THAT(BaseRefusal(), HasSubstr("No backup was made"));
+  SwitchMachine();
+  StartChain();
+  AddBase();
+  SwitchMachine();
+  EXPECT_THAT(BaseRefusal(), HasSubstr("No backup was made")) << "although it is older than the new process";
+  EXPECT_EQ(Restore(), "2");
+}
+
+TEST_F(RepositoryTest, AServiceSupersedesASingleBackupOfItsCopy) {
+  ASSERT_EQ(BackUp(repository_).status(), absl::OkStatus());
+  SwitchMachine();
+  service_.Run(5);
+  const std::string copy = BackUp(repository_).value().backup.path.stem();
+  SwitchMachine();
+  service_.Run(1);
+  EXPECT_THAT(BackUp(repository_).status().ToString(), HasSubstr("--supersede=" + copy));
+  ASSERT_EQ(BackUp(repository_, {.supersede = copy}).status(), absl::OkStatus());
+  ASSERT_EQ(BackUp(repository_).status(), absl::OkStatus());
+  EXPECT_EQ(Restore(), "2");
+}
+
+TEST_F(RepositoryTest, AfterACorrectedClockStepOnlyTheWrongTimesAreRefused) {
+  const absl::Duration right = -absl::Hours(48);
+  clock_.step = right;
+  StartChain();
+  for (const absl::Duration step : {absl::Hours(2), -absl::Hours(2)}) {
+    AddBase();
+    const Timestamp earlier = AddSegment(1).until;
+    const std::uint64_t events = times_.rbegin()->first;
+    clock_.step = right + step;
+    AddBase();
+    const Timestamp wrong = AddSegment(1).until;
+    const std::string misdated = SpanName();
+    clock_.step = right;
+    const Timestamp gap = clock_.Now();
+    AddBase();
+    const Timestamp later = AddSegment(1).until;
+    EXPECT_EQ(Restore({.before = earlier}), absl::StrCat(events));
+    EXPECT_EQ(Restore({.before = later}), absl::StrCat(events + 2));
+    EXPECT_THAT(Restore({.before = gap}), HasSubstr("clock was stepped"));
+    EXPECT_THAT(Restore({.before = wrong}), AllOf(HasSubstr("clock was set back"), HasSubstr("--span=" + misdated)));
+    EXPECT_EQ(Restore({.before = wrong, .span = misdated}), absl::StrCat(events + 1));
+  }
+  EXPECT_EQ(Restore(), "7");
+}
+
+TEST_F(RepositoryTest, AClockThatIsSetBackBetweenTwoProcessesMakesTheirTimesDoubtful) {
+  AddBase();
+  const Timestamp first = AddSegment(1).until;
+  clock_.step = -absl::Hours(1);
+  StartChain();
+  AddBase();
+  const Timestamp second = AddSegment(1).until;
+  for (const Timestamp time : {first, second}) EXPECT_THAT(Restore({.before = time}), HasSubstr("clock was set back"));
+  EXPECT_EQ(Restore(), "3");
+}
+
+TEST_F(RepositoryTest, TheStalledTimesOfAnEarlierReleaseAreRefused) {
+  const Timestamp begin = FromAbslTime(ToAbslTime(clock_.Now()) - absl::Hours(5));
+  const auto after = [&](absl::Duration time) { return FromAbslTime(ToAbslTime(begin) + time); };
+  Catalog catalog;
+  catalog.backups.push_back({"backups/a.json", {.chain = store::internal::ChainPlace{"old", 0, begin}}});
+  catalog.segments["old"] = {{"old", 0, 100, after(absl::Seconds(4))},
+                             {"old", 100, 200, after(absl::Hours(1))},
+                             {"old", 200, 300, after(absl::Hours(1) + absl::Microseconds(1))}};
+  const std::vector<Span> spans = catalog.Spans();
+  EXPECT_EQ(DoubtAbout(catalog, spans, spans[0], after(absl::Seconds(2))), "");
+  EXPECT_THAT(DoubtAbout(catalog, spans, spans[0], after(absl::Minutes(1))), HasSubstr("clock was set back"));
+}
+
+TEST_F(RepositoryTest, PruningCountsRegularPauses) {
+  EXPECT_EQ(KeptOf({-40, -30, -20, -10, 0}, absl::Hours(15 * 24)), 3);
+  EXPECT_EQ(note_, "");
+}
+
+TEST_F(RepositoryTest, PruningDoesNotCountAJumpOfTheClockEvenIfItRecurs) {
+  EXPECT_EQ(KeptOf({-4, -3, -2, 400}, absl::Hours(7 * 24)), 4);
+  EXPECT_THAT(note_, HasSubstr("clock may have jumped"));
+  EXPECT_EQ(KeptOf({-1, 400}, absl::Hours(7 * 24)), 6);
+}
+
+TEST_F(RepositoryTest, ABackupFromTheFutureExpiresToo) {
+  EXPECT_EQ(KeptOf({400, -5, -4, -3, -2, -1, 0}, absl::Hours(36)), 3);
+}
+
+TEST_F(RepositoryTest, ARetentionThatIsAmbiguousOrTooShortIsRefusedBeforeAnythingChanges) {
+  for (const std::string text : {"6m", "1.5m", "2000m", "23h", "500ms", "6M", "1y"}) {
+    std::ostringstream out;
+    const absl::Status status = BackupCommand().run({service_.data, repository_.name(), "--keep_for=" + text}, out);
+    EXPECT_TRUE(absl::IsInvalidArgument(status)) << text;
+  }
+  EXPECT_THAT(ObjectsIn(kManifestObjects), IsEmpty());
+}
+
+TEST_F(RepositoryTest, TheLossOfTheNewestSegmentOrManifestIsNoticed) {
+  AddBase();
+  const Timestamp reachable = AddSegment(1).until;
+  const std::string segment = AddSegment(1).object();
+  ASSERT_EQ(repository_.PutReceipt(segment).status(), absl::OkStatus());
+  fs::remove(repository_.PathOf(segment));
+  EXPECT_THAT(Restore(), HasSubstr("last reachable time is " + FormatTimestamp(reachable)));
+  EXPECT_THAT(Faults(), ElementsAre(HasSubstr(segment)));
+  EXPECT_EQ(Restore({.before = reachable}), "2");
+
+  StartChain();
+  AddBase();
+  EXPECT_EQ(Restore(), "3");
+  const std::string manifest = ObjectsIn(kManifestObjects).back();
+  fs::remove(repository_.PathOf(manifest));
+  EXPECT_THAT(Restore({.skipped = {segment}}), HasSubstr("--skip=" + manifest));
+  EXPECT_EQ(Restore({.skipped = {segment, manifest}}), "2");
 }
 
 TEST_F(RepositoryTest, AnInterruptedUploadListsNoBackupAndIsResumed) {
   ASSERT_EQ(BackUp(repository_).status(), absl::OkStatus());
   service_.Run(1);
   int attempts = 0;
-  for (; attempts < 100 && !BackUp(InterruptedAfter(1)).ok(); ++attempts) {
-    ASSERT_EQ(ObjectsIn(kManifestObjects).size(), 1);
+  for (; attempts < 100 && ObjectsIn(kManifestObjects).size() == 1; ++attempts) {
+    ASSERT_FALSE(BackUp(InterruptedAfter(1)).ok());
     ASSERT_THAT(Faults(), IsEmpty());
   }
   EXPECT_GT(attempts, 1);
@@ -266,10 +477,12 @@ TEST_F(RepositoryTest, PruningCanBeInterruptedAnywhereAndKeepsTheBaseBeforeTheWi
     AddSegment(2);
   }
   const absl::Duration keep_for = absl::Hours(48);
-  const PruneOptions options = {keep_for, FromAbslTime(ToAbslTime(times_.at(6)) + keep_for)};
+  const store::internal::ChainPlace present = {buffer_->End().chain, 0,
+                                               FromAbslTime(ToAbslTime(times_.at(6)) + keep_for)};
+  for (const std::string& segment : ObjectsIn(kSegmentObjects)) ASSERT_TRUE(repository_.PutReceipt(segment).ok());
   CopyFolder(repository_.name(), Path("unpruned"));
   const std::size_t objects = ObjectsIn("").size();
-  for (int changes = 0; !Prune(InterruptedAfter(changes), options).ok(); ++changes) {
+  for (int changes = 0; !Prune(InterruptedAfter(changes), keep_for, present).ok(); ++changes) {
     ASSERT_THAT(Faults(), IsEmpty()) << "after " << changes << " removals";
     CopyFolder(Path("unpruned"), repository_.name());
   }

@@ -18,7 +18,9 @@
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/tool/backup_command.h"
 #include "daybook/tool/backup_list.h"
+#include "daybook/tool/verify_command.h"
 #include "daybook/topics/internal/cluster/backup_catch_up.h"
+#include "daybook/topics/internal/cluster/import_source.h"
 #include "daybook/topics/internal/cluster/journal_cut.h"
 #include "daybook/topics/internal/cluster/leave_cluster.h"
 #include "daybook/topics/tests/cluster_instance.h"
@@ -30,9 +32,11 @@ namespace fs = std::filesystem;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
+using ::testing::StartsWith;
 
 constexpr std::size_t kPartitions = 4;
 constexpr int kAccounts = 12;
+constexpr char kAccept[] = "--accept_inconsistent";
 constexpr char kJournal[] = "journal";
 constexpr absl::Duration kLong = absl::Minutes(1);
 constexpr absl::Duration kRetention = absl::Hours(168);
@@ -101,11 +105,11 @@ class ClusterBackupTest : public ::testing::Test {
 
   static std::string OutputOf(const tool::Subcommand& command, const std::vector<std::string>& arguments) {
     std::ostringstream out;
-    EXPECT_EQ(command.run(arguments, out), absl::OkStatus());
-    return out.str();
+    const absl::Status status = command.run(arguments, out);
+    return status.ok() ? out.str() : absl::StrCat("fails: ", status.message());
   }
-  std::string BackUp(const std::string& source) {
-    return OutputOf(tool::BackupCommand(), {source, Path("backups"), "--keep=1"});
+  std::string BackUp(const std::string& source, const std::string& option = "--keep=1") {
+    return OutputOf(tool::BackupCommand(), {source, Path("backups"), "--keep=1", option});
   }
   std::string Restore() { return OutputOf(tool::RestoreCommand(), {Path("backups"), Path("restored")}); }
 
@@ -115,8 +119,8 @@ class ClusterBackupTest : public ::testing::Test {
 };
 
 TEST_F(ClusterBackupTest, ALaggingInstanceBacksUpOneInstantOfTheJournal) {
-  EXPECT_THAT(BackUp(host_.admin_address()), Not(HasSubstr("Warning")));
-  EXPECT_THAT(Restore(), Not(HasSubstr("Warning")));
+  EXPECT_THAT(BackUp(host_.admin_address()), HasSubstr("everything acknowledged"));
+  EXPECT_THAT(Restore(), HasSubstr("everything acknowledged"));
   CopyDirectory("restored", "rejoined");
   ASSERT_EQ(internal::LeaveCluster({Path("restored"), kPartitions, kRetention}), absl::OkStatus());
   EXPECT_EQ(store::internal::StoredLogs::Open(Path("restored")).ends(),
@@ -127,24 +131,48 @@ TEST_F(ClusterBackupTest, ALaggingInstanceBacksUpOneInstantOfTheJournal) {
   EXPECT_FALSE(IsConsistent(store::internal::StoredLogs::Open(Path("rejoined"))));
 }
 
-TEST_F(ClusterBackupTest, WithoutTheJournalABackupIsMadeAndMarked) {
+TEST_F(ClusterBackupTest, WithoutTheJournalABackupNeedsConsentAndIsMarked) {
   ASSERT_EQ(bus_->admin().DeleteTopic(kJournal, kLong), absl::OkStatus());
   EXPECT_THAT(BackUp(host_.admin_address()),
-              AllOf(HasSubstr("possibly inconsistent"), HasSubstr("Kafka did not serve")));
+              AllOf(StartsWith("fails"), HasSubstr(kAccept), HasSubstr("Kafka did not serve")));
+  EXPECT_TRUE(tool::BackupsIn(Path("backups")).empty());
+  EXPECT_THAT(BackUp(host_.admin_address(), kAccept),
+              AllOf(Not(StartsWith("fails")), HasSubstr("possibly inconsistent")));
   EXPECT_THAT(host_.metrics().Text(), HasSubstr("\ncluster_backup_inconsistent 1"));
   tool::FoundBackup backup = tool::FindBackup(Path("backups")).value();
   EXPECT_EQ(backup.list.consistent, false);
 
   backup.list.consistent.reset();  // as release 0.3.0 wrote it
   ASSERT_EQ(WriteBackupList(backup.list, backup.path), absl::OkStatus());
-  EXPECT_THAT(Restore(), HasSubstr("possibly inconsistent"));
+  EXPECT_THAT(Restore(), AllOf(StartsWith("fails"), HasSubstr("possibly inconsistent")));
+}
+
+TEST_F(ClusterBackupTest, EveryUseOfPossiblyInconsistentDataNeedsConsent) {
+  const auto needs_consent = [](const tool::Subcommand& command, std::vector<std::string> arguments) {
+    EXPECT_THAT(OutputOf(command, arguments), AllOf(StartsWith("fails"), HasSubstr(kAccept))) << command.name;
+    arguments.emplace_back(kAccept);
+    EXPECT_THAT(OutputOf(command, arguments), Not(StartsWith("fails"))) << command.name;
+  };
+  needs_consent(tool::BackupCommand(), {Path("a"), Path("folder")});
+  needs_consent(tool::BackupCommand(), {Path("a"), Path("repository"), "--init"});
+  for (const std::string name : {"folder", "repository"}) {
+    needs_consent(tool::VerifyCommand(), {Path(name)});
+    needs_consent(tool::RestoreCommand(), {Path(name), Path("from-" + name)});
+  }
+  using internal::UncutReplicas;
+  const CopyFoldersOptions restored = {Path("from-folder"), kPartitions, kRetention};
+  EXPECT_THAT(internal::ImportSource::Open(restored.data_dir, UncutReplicas::kRefuse).status().ToString(),
+              HasSubstr("--accept_inconsistent"));
+  EXPECT_EQ(internal::ImportSource::Open(restored.data_dir, UncutReplicas::kAccept).status(), absl::OkStatus());
+  EXPECT_THAT(internal::LeaveCluster(restored).ToString(), HasSubstr("--accept_inconsistent"));
+  EXPECT_EQ(internal::LeaveCluster(restored, UncutReplicas::kAccept), absl::OkStatus());
 }
 
 TEST_F(ClusterBackupTest, BackupsOfAStoppedInstanceDoNotReplaceTheLastConsistentOne) {
   BackUp(host_.admin_address());
   const std::string consistent = tool::FindBackup(Path("backups")).value().path;
-  for (int i = 0; i < 2; ++i)
-    EXPECT_THAT(BackUp(Path("a")), AllOf(HasSubstr("possibly inconsistent"), HasSubstr(consistent)));
+  for (int i = 0; i < 2; ++i) EXPECT_THAT(BackUp(Path("a"), kAccept), Not(StartsWith("fails")));
+  EXPECT_THAT(Restore(), AllOf(StartsWith("fails"), HasSubstr(consistent)));
   EXPECT_EQ(tool::BackupsIn(Path("backups")).size(), 2);
 }
 

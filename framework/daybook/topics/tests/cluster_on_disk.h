@@ -179,10 +179,10 @@ class ClusterRecoveryTest : public ::testing::Test {
   absl::Status Import(const std::string& from, const std::string& to, std::size_t partitions = 0) {
     app::Settings settings;
     settings.data_dir = Path(to);
-    return ImportIntoCluster({Path(from), "new", partitions, 1}, MakeApp(), settings, *bus_);
+    return ImportIntoCluster({Path(from), "new", partitions, 1, false, true}, MakeApp(), settings, *bus_);
   }
   absl::Status Leave(const std::string& name, std::size_t partitions = kPartitions) const {
-    return internal::LeaveCluster({Path(name), partitions, kRetention});
+    return internal::LeaveCluster({Path(name), partitions, kRetention}, internal::UncutReplicas::kAccept);
   }
 
   bool HasTopic(const std::string& topic) { return bus_->admin().DescribeTopic(topic, kLong).ok(); }

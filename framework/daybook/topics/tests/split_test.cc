@@ -91,7 +91,8 @@ class SplitTest : public ::testing::TestWithParam<From> {
     settings.data_dir = Path(partitions);
     DAYBOOK_RETURN_IF_ERROR(
         ImportIntoCluster({Path(partitions_), "journal", partitions, 1}, app_, settings, *bus::NewMemoryBus()));
-    DAYBOOK_RETURN_IF_ERROR(internal::LeaveCluster({Path(partitions), partitions, absl::Hours(1)}));
+    DAYBOOK_RETURN_IF_ERROR(
+        internal::LeaveCluster({Path(partitions), partitions, absl::Hours(1)}, internal::UncutReplicas::kAccept));
     partitions_ = partitions;
     Open();
     return absl::OkStatus();

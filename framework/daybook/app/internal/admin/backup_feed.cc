@@ -102,7 +102,8 @@ absl::StatusOr<http::Response> BackupFeed::Poll(const http::Request& request) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> words, WordsOf(request, 3));
   std::uint64_t stored = 0;
   if (!absl::SimpleAtoi(words[1], &stored)) return absl::InvalidArgumentError("The offset must be a number.");
-  buffer_->Release(words[0], stored, words[2] == "based" ? kStored : kPending);
+  const auto without_base = words[2] == "refused" ? kRefused : kPending;
+  buffer_->Release(words[0], stored, words[2] == "based" ? kStored : without_base);
   std::error_code ignored;  // an earlier time only overstates the lag after a restart
   const std::filesystem::file_time_type now = std::chrono::file_clock::now();
   std::filesystem::last_write_time(protected_until_, now - absl::ToChronoNanoseconds(buffer_->Lag()), ignored);
@@ -119,7 +120,7 @@ absl::StatusOr<http::Response> BackupFeed::Read(const http::Request& request) co
   std::uint64_t offset = 0;
   if (!absl::SimpleAtoi(words[1], &offset)) return absl::InvalidArgumentError("The offset must be a number.");
   std::optional<std::string> piece = buffer_->Read(words[0], offset, kFeedPieceBytes);
-  if (!piece) return absl::AbortedError("The service no longer has these commits, because its buffer overflowed.");
+  if (!piece) return absl::AbortedError("The service no longer has these commits, because it has begun a new chain.");
   return http::Response(http::StatusCode::kOk, "application/octet-stream", *std::move(piece));
 }
 

@@ -143,7 +143,7 @@ std::string UnplacedPartOf(const App& app) {
   return "";
 }
 
-absl::StatusOr<ImportSource> ImportSource::Open(const std::string& from) {
+absl::StatusOr<ImportSource> ImportSource::Open(const std::string& from, UncutReplicas uncut) {
   DAYBOOK_RETURN_IF_ERROR(store::internal::CheckIsRestored(from));
   DAYBOOK_RETURN_IF_ERROR(store::internal::CheckCopyIsFinished(from));
   if (!store::internal::DataLayout::Read(from).has_log) {
@@ -171,13 +171,7 @@ absl::StatusOr<ImportSource> ImportSource::Open(const std::string& from) {
     const std::string text = absl::StrCat(from, ": ", absl::StrJoin(check.conflicts, "; "), ". ", check.advice);
     return WithReason(absl::FailedPreconditionError(text), "HISTORY_CONFLICT");
   }
-  if (!IsConsistent(logs.stored)) {
-    Log(LogLevel::kWarning,
-        absl::StrCat(
-            "the imported directory is ", store::internal::kPossiblyInconsistent,
-            ". Unless the cluster was idle when this data was last written, reconcile it, or use a consistent backup"),
-        {{"directory", from}});
-  }
+  DAYBOOK_RETURN_IF_ERROR(CheckHasCut(logs.stored, uncut));
   // Nothing proves that no other copy was further ahead than a backup or a replica.
   logs.fork = {.is_needed = check.fork.is_needed || is_backup || check.is_replica, .parent = check.fork.parent};
   return logs;

@@ -10,12 +10,13 @@
 #include "daybook/app/app.h"
 #include "daybook/cluster/journal_import.h"
 #include "daybook/store/rocks/internal/directory_check.h"
+#include "daybook/topics/internal/cluster/uncut_replicas.h"
 
 namespace daybook::topics::internal {
 
 // The logs of a backup, or of a stopped service, which cannot start while this lives. Thread safety: one thread.
 struct ImportSource {
-  static absl::StatusOr<ImportSource> Open(const std::string& from);
+  static absl::StatusOr<ImportSource> Open(const std::string& from, UncutReplicas uncut);
 
   // Compares the program with the logs, and returns the options for copying them into so many partitions. This object
   // and the arguments outlive the result. kFailedPrecondition: the program would lose something.

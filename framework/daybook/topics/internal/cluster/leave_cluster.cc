@@ -38,7 +38,7 @@ absl::Status RequestNewTimeline(const std::string& data_dir) {
 
 }  // namespace
 
-absl::Status LeaveCluster(const CopyFoldersOptions& directory) {
+absl::Status LeaveCluster(const CopyFoldersOptions& directory, UncutReplicas uncut) {
   auto stored = store::internal::StoredLogs::Open(directory.data_dir);
   DAYBOOK_RETURN_IF_ERROR(stored.damage);
   if (stored.logs.empty() || (app::PartitionsIn(directory.data_dir) == 0 && !stored.is_partial)) {
@@ -47,13 +47,7 @@ absl::Status LeaveCluster(const CopyFoldersOptions& directory) {
   }
   if (stored.journal.empty()) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(CheckCanLeave(directory, stored));
-  if (!IsConsistent(stored)) {
-    Log(LogLevel::kWarning,
-        absl::StrCat(
-            "this directory is ", store::internal::kPossiblyInconsistent,
-            ". Unless the cluster was idle when this data was last written, reconcile it, or use a consistent backup"),
-        {{"directory", directory.data_dir}});
-  }
+  DAYBOOK_RETURN_IF_ERROR(CheckHasCut(stored, uncut));
   std::vector<std::unique_ptr<store::EventStore>> logs;
   for (auto& [folder, status, reader] : stored.logs) {
     reader.reset();

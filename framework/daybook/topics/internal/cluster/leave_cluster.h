@@ -3,6 +3,7 @@
 
 #include "absl/status/status.h"
 #include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/cluster/uncut_replicas.h"
 
 namespace daybook::topics::internal {
 
@@ -12,8 +13,8 @@ namespace daybook::topics::internal {
 //
 // Thread safety: a free function. Errors, after which nothing has changed:
 //   kNotFound            the directory has no log
-//   kFailedPrecondition  it has another number of partitions, lacks some, or another process uses it
-absl::Status LeaveCluster(const CopyFoldersOptions& directory);
+//   kFailedPrecondition  it has another number of partitions, lacks some, is possibly inconsistent, or is in use
+absl::Status LeaveCluster(const CopyFoldersOptions& directory, UncutReplicas uncut = UncutReplicas::kRefuse);
 
 }  // namespace daybook::topics::internal
 

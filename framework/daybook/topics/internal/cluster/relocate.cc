@@ -21,7 +21,7 @@
 
 namespace daybook::topics::internal {
 
-absl::Status Relocate(const App& app, const app::Settings& settings) {
+absl::Status Relocate(const App& app, const app::Settings& settings, UncutReplicas uncut) {
   const std::filesystem::path directory = settings.data_dir;
   const std::filesystem::path unfinished = directory / store::internal::kRelocatingFolder;
   if (app::PartitionsIn(settings.data_dir) > 0 ||
@@ -36,7 +36,7 @@ absl::Status Relocate(const App& app, const app::Settings& settings) {
                                       ". Name a directory beside it");
   }
   DAYBOOK_RETURN_IF_ERROR(MarkUnfinished(settings.data_dir, store::internal::kRelocatingFolder));
-  DAYBOOK_ASSIGN_OR_RETURN(ImportSource source, ImportSource::Open(settings.relocate_from));
+  DAYBOOK_ASSIGN_OR_RETURN(ImportSource source, ImportSource::Open(settings.relocate_from, uncut));
   const std::size_t partitions = settings.partitions > 1 ? settings.partitions : source.readers.size();
   DAYBOOK_ASSIGN_OR_RETURN(const cluster::ImportOptions options, source.Prepare(app, settings, partitions));
   const auto failure = [&] {

@@ -3,6 +3,7 @@
 
 #include "absl/status/status.h"
 #include "daybook/app/app.h"
+#include "daybook/topics/internal/cluster/uncut_replicas.h"
 
 namespace daybook::topics::internal {
 
@@ -10,7 +11,7 @@ namespace daybook::topics::internal {
 // partition that the program assigns to it. The source stays unchanged, and the logs appear only when they are
 // complete.
 // Thread safety: a free function. Fails like ImportIntoCluster.
-absl::Status Relocate(const App& app, const app::Settings& settings);
+absl::Status Relocate(const App& app, const app::Settings& settings, UncutReplicas uncut = UncutReplicas::kRefuse);
 
 }  // namespace daybook::topics::internal
 

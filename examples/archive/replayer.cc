@@ -95,7 +95,8 @@ class Sender {
     topic_ = *topic;
     DAYBOOK_ASSIGN_OR_RETURN(
         producer_,
-        kafka.NewProducer({.name = "replay", .topics = {request_.topic()}, .linger = absl::Milliseconds(5)}));
+        kafka.NewProducer(
+            {.name = "replay", .topics = {request_.topic()}, .linger = absl::Milliseconds(5), .is_gapless = true}));
     due_ = MonotonicNow();
     do {
       DAYBOOK_ASSIGN_OR_RETURN(v1::Progress reached, SendRound());
@@ -150,6 +151,7 @@ class Sender {
     record.topic = request_.topic();
     // Records without a key keep the order of their original partition.
     if (!record.key) record.partition = bus::BusPartition(kept_.partition() % std::max(topic_.partitions, 1));
+    DAYBOOK_RETURN_IF_ERROR(producer_->WaitForRoom(bus::SizeOf(record), kKafkaTimeout));
     return producer_->Send(record, [this](const absl::StatusOr<bus::Delivery>& delivery) {
       const absl::MutexLock lock(&mu_);
       failure_.Update(delivery.status());

@@ -81,6 +81,10 @@ struct EngineOptions {
   double process_inline_share = 1;  // see ProcessRunnerOptions
   // Memory for the heads of streams (store/rocks/rocks_event_store.h). Several partitions divide it among them.
   std::size_t stream_directory_bytes_max = std::size_t{256} << 20;
+  // The categories whose events, and those whose states, have a topic. A command fails with EVENT_TOO_LARGE if one of
+  // these would exceed 900,000 bytes. topics::Kafka sets both.
+  std::vector<std::string> published_events = {};
+  std::vector<std::string> published_states = {};
 
   // The remaining fields are internal to the framework.
   const internal::ServiceParts* parts = nullptr;  // set by App::Start, for the extensions

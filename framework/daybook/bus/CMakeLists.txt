@@ -28,7 +28,7 @@ daybook_module(bus_runtime
           internal/topic_tail.cc internal/topic_watch.cc source_owner.cc
           internal/event_substitute.cc internal/fenced_writer.cc internal/offset_reader.cc
           internal/publisher_checkpoint.cc internal/command_positions.cc
-          internal/offset_gaps.cc internal/direct_capture.cc
+          internal/offset_gaps.cc internal/direct_capture.cc internal/gap_scan.cc internal/topic_limits.cc
           internal/erasing_types.cc internal/route_checks.cc internal/state_changes.cc internal/state_topic_check.cc
   PUBLIC daybook::bus daybook::codec daybook::runtime absl::flat_hash_map
   PRIVATE daybook::proto absl::flat_hash_set absl::synchronization)
@@ -44,7 +44,7 @@ daybook_module(kafka
           kafka/internal/kafka_consumer_marks.cc kafka/internal/kafka_membership.cc kafka/internal/kafka_producer.cc
           kafka/internal/kafka_transaction.cc kafka/internal/outgoing.cc kafka/internal/rd_status.cc
           kafka/internal/bus_options.cc kafka/internal/properties.cc kafka/internal/sasl_login.cc
-          kafka/internal/tls_renewal.cc
+          kafka/internal/order_guard.cc kafka/internal/tls_renewal.cc
   PUBLIC daybook::bus
   PRIVATE Boost::json OpenSSL::Crypto OpenSSL::SSL RdKafka::rdkafka Threads::Threads absl::synchronization)
 

@@ -19,18 +19,18 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/trace.h"
 #include "daybook/bus/event_record.h"
 #include "daybook/bus/internal/deliveries.h"
-#include "daybook/bus/internal/erasing_types.h"
 #include "daybook/bus/internal/event_substitute.h"
 #include "daybook/bus/internal/fenced_writer.h"
+#include "daybook/bus/internal/gap_scan.h"
 #include "daybook/bus/internal/publisher_checkpoint.h"
+#include "daybook/bus/internal/publisher_parts.h"
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/route_checks.h"
-#include "daybook/bus/internal/state_changes.h"
 #include "daybook/bus/internal/state_record.h"
 #include "daybook/bus/internal/state_topic_check.h"
+#include "daybook/bus/internal/topic_limits.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/bus/internal/topic_watch.h"
 #include "daybook/codec/envelope.h"
@@ -39,56 +39,19 @@
 namespace daybook::bus {
 namespace {
 
+using internal::Lane;
+using internal::Output;
+using internal::Ready;
 using internal::TopicKind;
 
 constexpr absl::Duration kNoticeWithin = absl::Milliseconds(20);     // how soon a failure or the end is noticed
 constexpr absl::Duration kNoticeWhenIdle = absl::Milliseconds(200);  // the same with several idle partitions
-constexpr std::size_t kHeadersMax = 1024;                            // of a record, about
-
-// A topic's partition that is fed from the log.
-struct Output {
-  std::string topic;
-  std::string checkpoint_key;
-  TopicKind kind = TopicKind::kEvents;
-  Position last;  // of the last record sent, or found there
-  Offset end;     // behind the last record delivered, or found there; of the producer's thread once there is one
-  std::int64_t states = 0;  // as in TopicTail, including those sent since
-};
-
-// A record that is to be sent, with the memory it refers to beside the events'.
-struct Ready {
-  std::size_t output = 0;
-  HeaderList headers;
-  StateValue value;
-  internal::EventSubstitute substitute;
-  OutgoingRecord record;
-  internal::Deliveries::Sent sent;
-};
-
-// A category's outputs.
-struct Lane {
-  const EventRoute* route = nullptr;
-  bool is_public = false;
-  std::size_t events = 0;                         // index into the outputs
-  std::optional<std::size_t> states;              // likewise
-  std::optional<internal::StateChanges> changes;  // set iff states is
-  internal::ErasingTypes erasing;
-};
+constexpr absl::Duration kAcknowledgedWithin = absl::Seconds(10);    // or it is not ready
+constexpr char kUnacknowledgedStep[] =
+    "Check that the brokers can be reached, and that at least min.insync.replicas replicas of the topic are in sync. "
+    "Publishing continues by itself";
 
 bool NeedsOperator(const absl::Status& error) { return absl::IsFailedPrecondition(error) || absl::IsDataLoss(error); }
-
-// The command's way through the log and onto the topic, as steps of its trace.
-void TracePublished(const internal::Deliveries::Sent& sent, const std::string& topic, const Clock& clock) {
-  const Timestamp read_at = FromAbslTime(ToAbslTime(clock.Now()) - (clock.Monotonic() - sent.read_at));
-  const auto end = [&](std::optional<Span> span, Timestamp at) {
-    if (!span) return;
-    span->end = at;
-    span->attributes = {{"daybook.position", static_cast<std::int64_t>(sent.position.value())}};
-    EndSpan(*std::move(span));
-  };
-  end(NextSpan(sent.traceparent, SpanKind::kInternal, "event log", sent.recorded_at), read_at);
-  end(NextSpan(sent.traceparent, SpanKind::kProducer, absl::StrCat("send ", topic), read_at), clock.Now());
-}
 
 }  // namespace
 
@@ -122,6 +85,8 @@ struct EventPublisher::Impl {
     }
     deliveries.emplace(outputs.size());
     watch.emplace(bus, *role.offsets, topics, store);
+    gaps.emplace(bus, topics, store, checkpoint_source + ":gapless");
+    limits.emplace(bus.admin(), topics);
   }
 
   bool is_fenced() const { return !role.transactional_id.empty(); }
@@ -162,6 +127,7 @@ struct EventPublisher::Impl {
   void SetReadiness(const absl::Status& status);
   void NoteComparison(const absl::Status& result);
   std::uint64_t Done(TopicKind kind) const;
+  absl::Status CheckAcknowledged() const;
 
   // Constant after construction.
   const internal::PublisherRole role;
@@ -176,6 +142,7 @@ struct EventPublisher::Impl {
   // Own synchronisation.
   std::optional<internal::Deliveries> deliveries;
   std::optional<internal::TopicWatch> watch;
+  std::optional<internal::GapScan> gaps;
   std::atomic<bool> is_interrupted = false;  // by the watch
   std::stop_source stop;                     // ends the waits when `stopping` is set
 
@@ -185,6 +152,8 @@ struct EventPublisher::Impl {
   std::uint64_t term = 0;                        // in which the attempt began
   absl::Duration watch_at;
   absl::Duration receipts_at;
+  std::optional<internal::TopicLimits> limits;
+  absl::Status send_failure;  // of this attempt
   Position checkpointed;
   std::vector<Output> outputs;
   std::vector<Lane> lanes;
@@ -235,12 +204,24 @@ void EventPublisher::Impl::NoteComparison(const absl::Status& result) {
 
 void EventPublisher::Impl::Watch() {
   if (absl::MutexLock lock(&mu); stopping || !readiness.ok()) return;  // each attempt compares the topics itself
-  const absl::Status found = watch->Check();
+  absl::Status found = watch->Check();
+  if (found.ok()) found = gaps->Continue(role.store_checkpoint);
   if (found.ok()) return;
   if (internal::IsTopicConflict(found)) NoteComparison(found);
   absl::MutexLock lock(&mu);
+  if (ReasonOf(found) == "EVENTS_MISSING") fatal = found;
   interruption = found;
   is_interrupted = true;
+}
+
+absl::Status EventPublisher::Impl::CheckAcknowledged() const {
+  for (std::size_t i = 0; i < topics.size(); ++i) {
+    const std::optional<internal::Deliveries::Sent> oldest = deliveries->Oldest(i);
+    if (!oldest || options.clock->Monotonic() - oldest->read_at < kAcknowledgedWithin) continue;
+    return absl::UnavailableError(absl::StrCat("the brokers have not acknowledged position ", oldest->position.value(),
+                                               " on ", topics[i].partition.ToString(), ". ", kUnacknowledgedStep));
+  }
+  return absl::OkStatus();
 }
 
 std::uint64_t EventPublisher::Impl::Done(TopicKind kind) const {
@@ -261,13 +242,18 @@ void EventPublisher::Impl::Run() {
   daybook::internal::Backoff backoff(options.retry_delay_min, options.retry_delay_max);
   while (AwaitTerm()) {
     const std::uint64_t before = Done(TopicKind::kEvents);
-    const absl::Status failed = Attempt();
-    if (failed.ok() || MustEnd()) return;
+    absl::Status failed = Attempt();
+    if (MustEnd()) return;
+    if (failed.ok()) continue;
     // A former leader expects to be fenced, and may learn of its successor only now.
     const bool may_be_replaced = absl::IsAborted(failed) || FailureOf(failed) == TransactionFailure::kFenced;
     if (absl::IsAborted(may_be_replaced ? CatchUp() : CheckTerm())) continue;
+    if (failed == send_failure || failed == deliveries->failure())
+      failed = limits->Explain(failed, deliveries->published());
     SetReadiness(failed);
-    if (absl::IsPermissionDenied(failed) || is_fenced()) refused_up_to = store.DurableWatermark();
+    if (absl::IsPermissionDenied(failed) || ReasonOf(failed) == "RECORD_REFUSED" || is_fenced()) {
+      refused_up_to = store.DurableWatermark();
+    }
     if (Done(TopicKind::kEvents) > before) backoff.Reset();
     delay = backoff.Next();
     LogFailure(failed);
@@ -316,7 +302,7 @@ void EventPublisher::Impl::LogFailure(const absl::Status& failed) {
       {{"publisher", options.name}, {"error", failed.ToString()}, {"retry_in_ms", absl::ToInt64Milliseconds(delay)}});
 }
 
-// Publishes until it fails, or until all that Stop asked for is out (OK).
+// Publishes until it fails. OK: all that Stop asked for is out, or the next attempt can use larger batches.
 absl::Status EventPublisher::Impl::Attempt() {
   {
     absl::MutexLock lock(&mu);
@@ -327,10 +313,12 @@ absl::Status EventPublisher::Impl::Attempt() {
     producer.reset();
     fenced.reset();
   };
+  send_failure = absl::OkStatus();
+  limits->Restart(options.clock->Monotonic());
   if (is_fenced()) {
     DAYBOOK_RETURN_IF_ERROR(CatchUp());  // so that a stale leader rarely fences its successor
     fenced.emplace(bus, *role.offsets, [this] { return Pause(); });
-    DAYBOOK_RETURN_IF_ERROR(fenced->Open(role.transactional_id, topics, options.tail_timeout));
+    DAYBOOK_RETURN_IF_ERROR(fenced->Open(role.transactional_id, topics, limits->sizes(), options.tail_timeout));
     watch_at = options.clock->Monotonic() + options.watch_interval;
   }
   DAYBOOK_ASSIGN_OR_RETURN(const Position from, FindWhereToGoOn());
@@ -364,6 +352,7 @@ absl::StatusOr<Position> EventPublisher::Impl::FindWhereToGoOn() {
     watch->Resumed(i, tail.end);
     from = std::min(from, checkpoint.CompleteUpTo(outputs[i].checkpoint_key, tail.position));
   }
+  if (std::ranges::all_of(*tails, [](const auto& tail) { return tail.end == Offset(); })) gaps->NoteEmptyTopics();
   for (const Lane& lane : lanes) {
     if (lane.states && (*tails)[*lane.states].may_lack_states) DAYBOOK_RETURN_IF_ERROR(CheckStates(lane));
   }
@@ -385,19 +374,21 @@ absl::StatusOr<std::unique_ptr<Producer>> EventPublisher::Impl::MakeProducer() {
   ProducerOptions sending;
   sending.name = options.name;
   for (const Output& output : outputs) sending.topics.push_back(output.topic);
+  sending.is_gapless = true;
+  sending.sizes = limits->sizes();
   sending.in_flight_max = options.in_flight_max;
   return bus.NewProducer(sending);
 }
 
 absl::Status EventPublisher::Impl::Follow(store::Subscription& log) {
   // Transactions start small, so that a record that the brokers refuse does not abort its predecessors for ever.
-  store::BatchLimits limits;
-  if (fenced) limits.events_max = 1;
+  store::BatchLimits batch;
+  if (fenced) batch.events_max = 1;
   const std::uint64_t done_before = Done(TopicKind::kEvents) + Done(TopicKind::kStates);
   while (!MustEnd()) {
     const bool is_idle = role.partitions > 1 && deliveries->under_way() == 0;
     absl::StatusOr<std::vector<store::EventView>> events =
-        log.NextBatch(limits, is_idle ? kNoticeWhenIdle : kNoticeWithin);
+        log.NextBatch(batch, is_idle ? kNoticeWhenIdle : kNoticeWithin);
     if (absl::IsCancelled(events.status())) return absl::UnavailableError("the event store was closed");
     DAYBOOK_RETURN_IF_ERROR(events.status());
     if (is_interrupted) {
@@ -415,7 +406,7 @@ absl::Status EventPublisher::Impl::Follow(store::Subscription& log) {
       StoreCheckpointIfDue(events->back());
     }
     if (Done(TopicKind::kEvents) + Done(TopicKind::kStates) > done_before) {
-      limits.events_max = std::min(limits.events_max * 4, store::BatchLimits().events_max);
+      batch.events_max = std::min(batch.events_max * 4, store::BatchLimits().events_max);
     }
     DAYBOOK_RETURN_IF_ERROR(deliveries->failure());
     DAYBOOK_RETURN_IF_ERROR(StoreReceiptsIfDue());
@@ -423,6 +414,7 @@ absl::Status EventPublisher::Impl::Follow(store::Subscription& log) {
       refused_up_to.reset();
       SetReadiness(absl::OkStatus());
     }
+    if (limits->CanBatchesGrow(read_at)) return WaitUntilAnswered(all_outputs);
   }
   return absl::OkStatus();
 }
@@ -516,11 +508,9 @@ absl::Status EventPublisher::Impl::SendReady(TopicKind kind) {
     absl::Status error;
     sent += producer->SendTogether(std::span(to_send).subspan(sent), error);
     if (error.ok()) continue;
-    if (!absl::IsResourceExhausted(error)) return error;
+    if (!absl::IsResourceExhausted(error)) return send_failure = error;
     DAYBOOK_RETURN_IF_ERROR(deliveries->failure());
-    const OutgoingRecord& next = to_send[sent].record;
-    const absl::Status room =
-        producer->WaitForRoom(next.key->size() + next.value.value_or("").size() + kHeadersMax, kNoticeWithin);
+    const absl::Status room = producer->WaitForRoom(SizeOf(to_send[sent].record), kNoticeWithin);
     if (!room.ok() && !absl::IsDeadlineExceeded(room)) return room;
     if (MustEnd()) return absl::CancelledError("the shutdown timeout expired");
   }
@@ -530,8 +520,14 @@ absl::Status EventPublisher::Impl::SendReady(TopicKind kind) {
 absl::Status EventPublisher::Impl::CommitReady() {
   const auto records = std::span(ready).first(std::exchange(ready_count, 0));
   if (records.empty()) return absl::OkStatus();
-  for (const auto& one : records) DAYBOOK_RETURN_IF_ERROR(fenced->Send(one->output, one->record));
-  DAYBOOK_RETURN_IF_ERROR(fenced->Commit());
+  for (const auto& one : records) {
+    if (send_failure.ok()) send_failure = fenced->Send(one->output, one->record);
+  }
+  if (send_failure.ok()) send_failure = fenced->Commit();
+  if (absl::IsUnavailable(send_failure) || absl::IsResourceExhausted(send_failure)) {
+    return absl::UnavailableError(absl::StrCat(send_failure.message(), ". ", kUnacknowledgedStep));
+  }
+  DAYBOOK_RETURN_IF_ERROR(send_failure);
   Delivery committed;
   committed.offset = Offset(-1);
   for (const auto& one : records) {
@@ -573,6 +569,7 @@ absl::Status EventPublisher::Impl::PrepareEvent(const store::EventView& event) {
   }
   next.sent = {event.position, read_at, metadata.recorded_at};
   if (IsTracing() && event.index + 1 == event.count) next.sent.traceparent = metadata.traceparent;
+  limits->NoteRecord(output, event.position, next.record);
   ++ready_count;
   events.last = event.position;
   return absl::OkStatus();
@@ -593,6 +590,7 @@ absl::Status EventPublisher::Impl::PrepareState(const store::EventView& event) {
                                                               states.states++, *change, next.value, next.headers));
   next.output = *lane.states;
   next.sent = {event.position, read_at, change->metadata.recorded_at};
+  limits->NoteRecord(next.output, event.position, next.record);
   ++ready_count;
   states.last = event.position;
   return absl::OkStatus();
@@ -622,7 +620,7 @@ void EventPublisher::Impl::OnDelivered(std::size_t output, const absl::StatusOr<
   if (status.ok() && delivery->offset >= Offset()) watch->Delivered(output, delivery->offset);
   const std::optional<internal::Deliveries::Sent> sent = deliveries->Answered(output, status);
   if (!sent.has_value()) return;
-  if (!sent->traceparent.empty()) TracePublished(*sent, outputs[output].topic, *options.clock);
+  if (!sent->traceparent.empty()) internal::TracePublished(*sent, outputs[output].topic, *options.clock);
   if (!options.on_published) return;
   PublishedRecord record;
   record.topic = outputs[output].topic;
@@ -675,8 +673,12 @@ void EventPublisher::Stop(absl::Duration grace) {
 }
 
 absl::Status EventPublisher::Readiness() const {
-  absl::MutexLock lock(&impl_->mu);
-  return impl_->fatal.ok() || impl_->stopping ? impl_->readiness : impl_->fatal;
+  {
+    absl::MutexLock lock(&impl_->mu);
+    if (!impl_->stopping) DAYBOOK_RETURN_IF_ERROR(impl_->fatal);
+    DAYBOOK_RETURN_IF_ERROR(impl_->readiness);
+  }
+  return impl_->CheckAcknowledged();
 }
 
 EventPublisherStats EventPublisher::stats() const {

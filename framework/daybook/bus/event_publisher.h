@@ -93,7 +93,8 @@ struct EventPublisherStats {
 //      (TOPIC_RECREATED). So does an event whose category has no route (NO_ROUTE): nothing is skipped. After
 //      TOPIC_AHEAD_OF_LOG, TOPIC_OF_ANOTHER_LOG and TOPIC_RECREATED it stays stopped.
 //      With --events_retention, expired records that the log accounts for are no error.
-//   4. Everything else is tried again for ever.
+//   4. Nothing is written behind a record that the brokers refuse (RECORD_REFUSED), or do not acknowledge.
+//   5. That and everything else is tried again for ever.
 class EventPublisher {
  public:
   // Starts its thread, which waits for the broker. kInvalidArgument: routes that contradict each other.

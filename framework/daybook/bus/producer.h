@@ -17,15 +17,31 @@
 
 namespace daybook::bus {
 
+// Returns the bytes of a record's key, value and headers.
+inline std::size_t SizeOf(const OutgoingRecord& record) {
+  std::size_t size = record.key.value_or("").size() + record.value.value_or("").size();
+  for (const Header& header : record.headers) size += header.name.size() + header.value.value_or("").size();
+  return size;
+}
+
+// The defaults fit a topic with Kafka's default limit.
+struct SizeLimits {
+  std::size_t record_bytes_max = 1'000'000;  // Send refuses larger records. Kafka's message.max.bytes can raise it
+  std::size_t batch_bytes_max = 1'000'000;   // a larger record is sent alone
+};
+
 struct ProducerOptions {
   std::string name;                     // for metrics and logs: "publisher"
   std::vector<std::string> topics;      // made known at start: the first record to an unknown one is a second late
   std::size_t in_flight_max = 100'000;  // records sent and not answered
   std::size_t in_flight_bytes_max = 64 * 1024 * 1024;
-  // Then a record is given up. Infinite: never, but for refusals; a full producer then shows that brokers are away. A
-  // record that is given up leaves a gap: those behind it in its partition still go.
+  // Then a record is given up. Infinite: never, but for refusals; a full producer then shows that brokers are away.
   absl::Duration delivery_timeout = absl::InfiniteDuration();
   absl::Duration linger;  // how long a batch may wait for more records
+  // Nothing is stored behind a record that has failed in its partition (invariant 4). It needs an infinite
+  // delivery_timeout. Without it, such a record leaves a gap.
+  bool is_gapless = false;
+  SizeLimits sizes = {};
 };
 
 // Stands for the leader of a partition when it took a record, as this producer saw it.
@@ -49,7 +65,7 @@ struct Delivery {
 //                      it was on its way): read the tail (ReadTail) before sending it again
 //   kCancelled         reason NOT_DELIVERED: surely not in the topic: the producer was closed or failed before it went
 //                      out, or a record before it of the same partition came to DELIVERY_UNKNOWN
-//   kInvalidArgument   the broker refuses it: too large; no such partition
+//   kInvalidArgument   the broker refuses it or its batch: too large or invalid; no such partition
 //   kNotFound          no such topic
 //   kPermissionDenied  the broker refuses this client
 // Runs on the producer's thread, for the records of one partition in the order of Send: hands on, never blocks, and
@@ -69,6 +85,9 @@ using DeliveryHandler = absl::AnyInvocable<void(absl::StatusOr<Delivery>)>;
 //      they did not get out are sent again by the new one, in order. From the first record of a partition whose fate is
 //      not known on, that partition's records are answered with DELIVERY_UNKNOWN and NOT_DELIVERED.
 //   3. Destruction answers what is still open (NOT_DELIVERED, DELIVERY_UNKNOWN): Flush first.
+//   4. A gapless producer ends with its first failed delivery, instead of following invariant 2: it answers all open
+//      records with errors, and Send returns that failure. It reports QUEUE_FULL while its first record to a partition,
+//      or the first after a pause, is in flight.
 class Producer {
  public:
   virtual ~Producer() = default;

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "daybook/bus/membership.h"
+#include "daybook/bus/producer.h"
 #include "daybook/bus/record.h"
 
 namespace daybook::bus {
@@ -19,6 +20,7 @@ struct TransactionalProducerOptions {
   absl::Duration transaction_timeout = absl::Seconds(60);  // then the broker aborts an open transaction
   std::size_t in_flight_max = 100'000;
   std::size_t in_flight_bytes_max = 64 * 1024 * 1024;
+  SizeLimits sizes = {};
 };
 
 // What to do about an error of a TransactionalProducer.
@@ -68,6 +70,7 @@ class TransactionalProducer {
   virtual absl::Status Begin() = 0;
 
   // Queues the record. Nothing happened: kRetry, send it again later; kResourceExhausted (QUEUE_FULL), Commit or wait.
+  // It may wait a second for the brokers, so that nothing is stored behind a record that they refuse.
   virtual absl::Status Send(const OutgoingRecord& record) = 0;
 
   // Makes the group's offsets part of the transaction. A member of an older generation is refused (kAbort): check

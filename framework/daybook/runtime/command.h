@@ -90,7 +90,8 @@ struct CommandOutcome {
 //   kAlreadyExists       the id was used with other content (reason COMMAND_ID_REUSED)
 //   kInvalidArgument     a bad stream key (BAD_STREAM_KEY), bad options (BAD_COMMAND_OPTIONS); or the id is a version 7
 //                        UUID older than the retention and has no stored outcome (COMMAND_ID_EXPIRED); an event
-//                        with too many tags, or with one that is empty or too long (BAD_TAG)
+//                        with too many tags, or with one that is empty or too long (BAD_TAG); an event or a state
+//                        that is too large for its topic (EVENT_TOO_LARGE)
 //   kAborted             `expected` or `admits` did not hold (REVISION_MISMATCH)
 //   kFailedPrecondition  of several partitions: the decision asks for tags that others may hold
 //                        (TAGS_IN_SEVERAL_PARTITIONS); or `input` is given (INPUT_NEEDS_ONE_PARTITION). Or it would

@@ -22,7 +22,8 @@ add_test(NAME deployments.without_kafka COMMAND ${run} WithoutKafkaTest)
 set_tests_properties(deployments.without_kafka PROPERTIES TIMEOUT 600 LABELS system)
 add_test(NAME deployments.with_kafka COMMAND ${run} WithKafkaTest)
 add_test(NAME deployments.with_copies COMMAND ${run} WithCopiesTest)  # CI requires this one
-set_tests_properties(deployments.with_kafka deployments.with_copies
+add_test(NAME deployments.refused_records COMMAND ${run} RefusedRecordsTest)
+set_tests_properties(deployments.with_kafka deployments.with_copies deployments.refused_records
                      PROPERTIES TIMEOUT 1500 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
 set_tests_properties(deployments.without_kafka deployments.with_kafka deployments.with_copies
                      PROPERTIES ENVIRONMENT SST_DUMP=$<TARGET_FILE:sst_dump>)

@@ -226,6 +226,7 @@ daybook::App MakeClub() {
   app.Command<Member, v1::SignUp>(Method::kPut, "/members/{id}");
   app.Command<Member, v1::PayFee>(Method::kPost, "/members/{id}:pay");
   app.Command<Member, v1::OrderCard>(Method::kPost, "/members/{id}:orderCard");
+  app.Command<Member, v1::RecordCard>(Method::kPost, "/members/{id}:recordCard");
   app.Command<Member, v1::Forget>(Method::kPost, "/members/{id}:forget");
   app.View<Members<1>, v1::MemberRow>("/members/{id}");
   app.List<Members<1>, v1::MemberRow>("/members");

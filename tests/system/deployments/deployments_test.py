@@ -7,15 +7,16 @@ import unittest
 
 from stack.kafka_cluster import Cluster
 from tests.system.deployments.deployment import Deployment
+from tests.system.deployments.refusals import Refusals
 from tests.system.deployments.scenario import Scenario
 from tests.system.deployments.topics import Topics
 
 
-def run_scenario(**layout):
+def run_scenario(scenario=Scenario, **layout):
     with (tempfile.TemporaryDirectory(prefix="daybook-deployments-") as folder,
           contextlib.closing(Deployment(pathlib.Path(folder), **layout)) as deployment):
         try:
-            Scenario(deployment).run()
+            scenario(deployment).run()
         except Exception:
             deployment.print_logs()
             raise
@@ -37,11 +38,12 @@ class WithoutKafkaTest(unittest.TestCase):
 
 class BrokerTest(unittest.TestCase):
     brokers: Cluster
+    broker_settings: dict[str, str] = {}
 
     @classmethod
     def setUpClass(cls):
         folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="daybook-deployments-"))
-        cls.brokers = Cluster(folder, brokers=1, session_ms=30_000)
+        cls.brokers = Cluster(folder, brokers=1, session_ms=30_000, extra=cls.broker_settings)
         cls.addClassCleanup(cls.brokers.end)
         cls.brokers.start()
 
@@ -64,6 +66,18 @@ class WithKafkaTest(BrokerTest):
 
     def test_cluster_with_partitions(self):
         run_scenario(partitions=4, instances=3, queries=["topics", "command_side"], topics=self.topics)
+
+
+class RefusedRecordsTest(BrokerTest):
+    broker_settings = {"message.max.bytes": "100000"}  # new topics must not inherit this
+
+    def test_one_process(self):
+        run_scenario(Refusals, partitions=1, topics=self.topics)
+
+    def test_cluster(self):
+        self.brokers.create("club.journal.1", 1, {"retention.ms": "-1", "message.timestamp.type": "LogAppendTime",
+                                                  "max.message.bytes": "1000000"})
+        run_scenario(Refusals, partitions=1, instances=2, topics=self.topics)
 
 
 class WithCopiesTest(BrokerTest):

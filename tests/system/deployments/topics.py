@@ -3,7 +3,7 @@
 import time
 
 from confluent_kafka import OFFSET_END, Consumer, KafkaError, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient
+from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource
 
 COMMANDS = "club.member.commands.v1"
 EVENTS = "club.member.events.v1"
@@ -50,6 +50,17 @@ class Topics:
     def names(self) -> set[str]:
         admin = AdminClient(self._settings)
         return set(admin.list_topics(timeout=TIMEOUT_S).topics)
+
+    def configure(self, topic: str, name: str, value: object = None) -> None:
+        """Changes a setting of a topic, and waits until a broker reports that. None restores the default."""
+        admin = AdminClient(self._settings)
+        entry = ConfigEntry(name, None if value is None else str(value),
+                            incremental_operation=AlterConfigOpType.DELETE if value is None else AlterConfigOpType.SET)
+        resource = ConfigResource(ConfigResource.Type.TOPIC, topic, incremental_configs=[entry])
+        admin.incremental_alter_configs([resource])[resource].result()
+        deadline = time.monotonic() + TIMEOUT_S
+        while value is not None and admin.describe_configs([resource])[resource].result()[name].value != str(value):
+            assert time.monotonic() < deadline, f"{topic} does not have {name}={value}"
 
     def expire(self, topic: str, offsets: dict[int, int]) -> None:
         """Deletes each partition's records before its offset, as a retention does."""

@@ -88,6 +88,11 @@ class Deliveries {
     absl::MutexLock lock(&mu_);
     return done_[output];
   }
+  // The oldest record of this output that is not answered.
+  std::optional<Sent> Oldest(std::size_t output) const {
+    absl::MutexLock lock(&mu_);
+    return under_way_[output].empty() ? std::nullopt : std::optional(under_way_[output].front());
+  }
   // Everything at or below it is on its topic.
   Position published() const {
     absl::MutexLock lock(&mu_);

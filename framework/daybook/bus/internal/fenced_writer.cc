@@ -23,10 +23,12 @@ absl::Status FencedWriter::Retry(absl::FunctionRef<absl::Status()> call) const {
   }
 }
 
-absl::Status FencedWriter::Open(std::string id, const std::vector<LogTopic>& topics, absl::Duration timeout) {
+absl::Status FencedWriter::Open(std::string id, const std::vector<LogTopic>& topics, SizeLimits sizes,
+                                absl::Duration timeout) {
   timeout_ = timeout;
   TransactionalProducerOptions options;
   options.id = std::move(id);
+  options.sizes = sizes;
   if (daybook::internal::SeededBug("publisher_not_fenced")) [[unlikely]] {
     absl::StrAppend(&options.id, absl::Hex(this));
   }

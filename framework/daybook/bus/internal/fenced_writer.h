@@ -30,7 +30,7 @@ class FencedWriter {
       : bus_(bus), offsets_(offsets), pause_(std::move(pause)) {}
 
   // `timeout` limits each wait for the brokers, also in later calls. kNotFound: a topic does not exist.
-  absl::Status Open(std::string id, const std::vector<LogTopic>& topics, absl::Duration timeout);
+  absl::Status Open(std::string id, const std::vector<LogTopic>& topics, SizeLimits sizes, absl::Duration timeout);
   // Adds a record for topic number `topic` to the transaction.
   absl::Status Send(std::size_t topic, const OutgoingRecord& record);
   // Precondition: a record was sent since the last commit.

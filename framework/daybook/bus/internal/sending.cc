@@ -19,6 +19,7 @@ absl::StatusOr<std::unique_ptr<Sending>> Sending::Start(Bus& bus, std::string na
   ProducerOptions options;
   options.name = std::move(name);
   options.topics = std::move(topics);
+  options.is_gapless = true;
   DAYBOOK_ASSIGN_OR_RETURN(sending->producer_, bus.NewProducer(options));
   return sending;
 }

@@ -6,35 +6,41 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/base/internal/size_limit.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/retention.h"
 #include "daybook/bus/new_topic.h"
 
 namespace daybook::bus::internal {
 namespace {
 
 constexpr char kUncleanElection[] = "unclean.leader.election.enable";
+constexpr char kMaxMessageBytes[] = "max.message.bytes";
+constexpr char kUnreported[] = "(default)";
 
 bool IsAtLeastAsSafe(const std::string& name, const std::string& value, const std::string& wanted) {
   constexpr std::int64_t kUnlimited = std::int64_t{1} << 62;  // some tools write the largest number instead of -1
+  const bool is_minimum = name == kMaxMessageBytes || name == "min.insync.replicas";
+  // Redpanda, for example, has no min.insync.replicas, because a majority always acknowledges.
+  if (is_minimum && value == kUnreported) return true;
   std::int64_t number = 0;
   std::int64_t least = 0;
   if (!absl::SimpleAtoi(value, &number) || !absl::SimpleAtoi(wanted, &least)) return value == wanted;
   if (name == "retention.ms" || name == "retention.bytes")
     return number < 0 || number >= (least < 0 ? kUnlimited : least);
-  return name == "max.message.bytes" || name == "min.insync.replicas" ? number >= least : number == least;
+  return is_minimum ? number >= least : number == least;
 }
 
 }  // namespace
 
 std::string ValueInEffect(const TopicSpec& topic, const std::string& name) {
   // Managed services hide some settings, and leave them at Kafka's defaults.
-  const std::map<std::string, std::string> defaults = {
-      {"min.insync.replicas", "1"}, {"retention.bytes", "-1"}, {kUncleanElection, "false"}};
+  const std::map<std::string, std::string> defaults = {{"retention.bytes", "-1"}, {kUncleanElection, "false"}};
   for (const auto* const settings : {&topic.config, &topic.inherited, &defaults}) {
     if (const auto found = settings->find(name); found != settings->end()) return found->second;
   }
-  return "(default)";
+  return kUnreported;
 }
 
 void AppendDifferences(const std::map<std::string, std::string>& wanted, const TopicSpec& present,
@@ -44,6 +50,26 @@ void AppendDifferences(const std::map<std::string, std::string>& wanted, const T
     if (IsAtLeastAsSafe(name, in_effect, value)) continue;
     differences.push_back(absl::StrCat(present.topic, " has ", name, "=", in_effect, ", not ", value));
   }
+}
+
+std::optional<std::size_t> RecordLimitOf(const TopicSpec& topic) {
+  std::size_t limit = 0;
+  return absl::SimpleAtoi(ValueInEffect(topic, kMaxMessageBytes), &limit) ? std::optional(limit) : std::nullopt;
+}
+
+std::string DescribeLowLimit(const std::string& topic, std::size_t limit, std::size_t needed) {
+  constexpr std::size_t kStep = std::size_t{1} << 20;
+  const std::size_t raised = needed <= kDefaultTopicLimitBytes ? kDefaultTopicLimitBytes : (needed / kStep + 1) * kStep;
+  return absl::StrCat(topic, " has max.message.bytes=", limit,
+                      ". Raise it: ", AlterCommand(topic, {{kMaxMessageBytes, absl::StrCat(raised)}}));
+}
+
+absl::Status CheckRecordsFit(const TopicSpec& topic) {
+  using daybook::internal::kRecordBytesMax;
+  const std::size_t limit = RecordLimitOf(topic).value_or(kRecordBytesMax);
+  if (limit >= kRecordBytesMax) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat("a record may have ", kRecordBytesMax, " bytes, but ",
+                                                    DescribeLowLimit(topic.topic, limit, kRecordBytesMax)));
 }
 
 absl::Status WithHowToCreate(const absl::Status& status, const TopicSpec& spec) {

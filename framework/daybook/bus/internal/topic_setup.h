@@ -1,7 +1,9 @@
 #ifndef DAYBOOK_BUS_INTERNAL_TOPIC_SETUP_H_
 #define DAYBOOK_BUS_INTERNAL_TOPIC_SETUP_H_
 
+#include <cstddef>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -19,9 +21,22 @@ namespace daybook::bus::internal {
 // The topic's own value, or else the brokers'. "(default)" if it is not known.
 std::string ValueInEffect(const TopicSpec& topic, const std::string& name);
 
-// Appends a sentence for each setting whose value in effect is neither the wanted one nor a safer one.
+// Appends a sentence for each setting whose value in effect is neither the wanted one nor a safer one. Brokers that
+// do not report min.insync.replicas or max.message.bytes are trusted with it.
 void AppendDifferences(const std::map<std::string, std::string>& wanted, const TopicSpec& present,
                        std::vector<std::string>& differences);
+
+// Kafka's default for max.message.bytes.
+inline constexpr std::size_t kDefaultTopicLimitBytes = 1'048'588;
+
+// Returns the topic's max.message.bytes, if the brokers report it.
+std::optional<std::size_t> RecordLimitOf(const TopicSpec& topic);
+
+// Says that the topic has this limit, and how to raise it for a record of `needed` bytes.
+std::string DescribeLowLimit(const std::string& topic, std::size_t limit, std::size_t needed);
+
+// kFailedPrecondition if the topic's limit would refuse an event that a command may store.
+absl::Status CheckRecordsFit(const TopicSpec& topic);
 
 // If `status` is a refusal, adds how an administrator creates the topic.
 absl::Status WithHowToCreate(const absl::Status& status, const TopicSpec& spec);

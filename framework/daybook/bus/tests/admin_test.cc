@@ -119,6 +119,12 @@ TEST(EnsureTopicsTest, ComparesTheValuesInEffectAndAcceptsSaferOnes) {
   EXPECT_FALSE(compare("max.message.bytes", "1000", "999").ok());
 }
 
+TEST(EnsureTopicsTest, AMinimumThatTheBrokersDoNotReportIsNotTooLow) {
+  LockedBroker admin({.topic = "journal"});
+  const TopicSpec topic = {.topic = "journal", .config = {{"min.insync.replicas", "2"}, {"max.message.bytes", "1000"}}};
+  EXPECT_EQ(EnsureTopics(admin, {&topic, 1}, absl::Hours(1)), absl::OkStatus());
+}
+
 constexpr char kUnclean[] = "unclean.leader.election.enable";
 
 TEST(EnsureTopicsTest, NewTopicsDisableUncleanLeaderElection) {

@@ -273,6 +273,59 @@ TEST_F(EventPublisherTest, ACopyOfACompactedStateTopicIsAcceptedIfItHasEveryStat
   }
 }
 
+// Replaces a topic with one that has this limit and these records.
+void ReplaceTopic(Bus& bus, const char* topic, const char* limit, std::span<const Record> records = {}) {
+  ASSERT_EQ(bus.admin().DeleteTopic(topic, kLimit), absl::OkStatus());
+  ASSERT_EQ(bus.admin().CreateTopic({.topic = topic, .config = {{"max.message.bytes", limit}}}, kLimit),
+            absl::OkStatus());
+  for (const Record& record : records) {
+    const OutgoingRecord copy{.topic = topic, .key = record.key, .value = record.value, .headers = record.headers};
+    ASSERT_EQ(SendAndWait(bus, "test", {&copy, 1}, kLimit), absl::OkStatus());
+  }
+}
+
+TEST_F(EventPublisherTest, NothingOvertakesAnOversizedEventWhichGoesOutOnceItsTopicTakesIt) {
+  ReplaceTopic(*bus_, kAccounts, "1048588");
+  log_.Append("a", {Deposited(1, "a")});
+  log_.Append("large", {Deposited(1, std::string(3'000'000, 'x'))});
+  for (int i = 0; i < 5; ++i) log_.Append("b", {Deposited(1, "a")});
+  for (int start = 0; start < 2; ++start) {
+    const auto publisher = Start();
+    ASSERT_TRUE(Eventually([&] { return publisher->stats().restarts > 2; }));
+    EXPECT_EQ(ReasonOf(publisher->Readiness()), "RECORD_REFUSED");
+    EXPECT_THAT(publisher->Readiness().ToString(),
+                ::testing::AllOf(HasSubstr("position 2 has about 300"), HasSubstr("config max.message.bytes=3145728")));
+    ASSERT_EQ(ReadTopic(*bus_, kAccounts).size(), 1U) << testing::DataFault("an event has overtaken a refused one");
+  }
+  ReplaceTopic(*bus_, kAccounts, "3145728", ReadTopic(*bus_, kAccounts).records());
+  Start()->Stop(kLimit);
+  EXPECT_EQ(Differences(*bus_, log_.store()), "");
+}
+
+TEST_F(EventPublisherTest, NoStateOvertakesARefusedOne) {
+  ReplaceTopic(*bus_, kAccountStates, "2000");
+  log_.Append("large", {Opened(std::string(3000, 'x'))});
+  log_.Append("b", {Deposited(1, "a")});
+  const auto publisher = Start();
+  ASSERT_TRUE(Eventually([&] { return publisher->stats().restarts > 2; }));
+  EXPECT_THAT(publisher->Readiness().ToString(), HasSubstr("test.account.state.v1 has max.message.bytes=2000"));
+  EXPECT_EQ(ReadTopic(*bus_, kAccountStates).size(), 0U) << testing::DataFault("a state has overtaken a refused one");
+}
+
+TEST_F(EventPublisherTest, AGapThatAnEarlierReleaseLeftStopsIt) {
+  for (int i = 0; i < 200; ++i) log_.Append("a", {Deposited(1, "a")});
+  Start()->Stop(kLimit);
+  const RecordBatch all = ReadTopic(*bus_, kAccounts);
+  std::vector<Record> with_gap(all.records().begin(), all.records().end());
+  with_gap.erase(with_gap.begin() + 9);
+  ReplaceTopic(*bus_, kAccounts, "1048588", with_gap);
+  EventPublisherOptions options = Publishing();
+  options.watch_interval = absl::Milliseconds(5);
+  const auto publisher = Start(options);
+  EXPECT_TRUE(Eventually([&] { return ReasonOf(publisher->Readiness()) == "EVENTS_MISSING"; }));
+  EXPECT_THAT(publisher->Readiness().ToString(), HasSubstr("lacks position 10, but has position 11"));
+}
+
 TEST_F(EventPublisherTest, AnIdlePublisherRefillsARecreatedStateTopic) {
   EventPublisherOptions options = Publishing();
   options.watch_interval = absl::Milliseconds(5);

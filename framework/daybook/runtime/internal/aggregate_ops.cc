@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/size_limit.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -15,8 +16,18 @@
 namespace daybook::runtime::internal {
 namespace {
 
-constexpr std::size_t kEventsPerCommandMax = 65535;       // what a store takes in one append
-constexpr std::size_t kEventBytesMax = 16 * 1024 * 1024;  // far below what a batch, a page or a topic could hold
+constexpr std::size_t kEventsPerCommandMax = 65535;  // what a store takes in one append
+// Mapping each event twice would slow all commands down. A public event is rarely this much larger than its sources.
+constexpr std::size_t kPublicGrowthMax = 16;
+
+absl::Status CheckPublishedSize(std::string_view what, std::string_view name, std::size_t bytes) {
+  if (bytes <= daybook::internal::kMessageBytesMax) return absl::OkStatus();
+  return WithReason(
+      absl::InvalidArgumentError(absl::StrCat(ToAbsl(what), ToAbsl(name), " would have ", bytes,
+                                              " bytes, but the limit is ", daybook::internal::kMessageBytesMax,
+                                              ". Nothing was stored. Send less data, or a reference to it")),
+      "EVENT_TOO_LARGE");
+}
 
 // The command without what it was told of its source.
 void AppendCommand(const google::protobuf::Message& command, std::string& out) {
@@ -75,9 +86,9 @@ absl::Status CheckEventLimits(std::size_t events, std::string_view category) {
 }
 
 absl::Status CheckEvent(const google::protobuf::Message& message, std::string_view data) {
-  if (data.size() > kEventBytesMax) {
+  if (data.size() > store::kEventBytesMax) {
     return absl::InternalError(absl::StrCat("an event ", message.GetDescriptor()->full_name(), " of ", data.size(),
-                                            " bytes; at most ", kEventBytesMax, " can be stored"));
+                                            " bytes; at most ", store::kEventBytesMax, " can be stored"));
   }
   absl::Status strings = codec::CheckSerializedStrings(*message.GetDescriptor(), data);
   if (!strings.ok()) return absl::InternalError(absl::StrCat("an event cannot be stored: ", strings.message()));
@@ -117,6 +128,33 @@ Fingerprint FingerprintOf(const StreamId& stream, std::string_view given, const 
   const Fingerprint fingerprint = Hash128(content);
   if (content.capacity() > kKeptBytesMax) std::string().swap(content);
   return fingerprint;
+}
+
+absl::Status AggregateOps::Accept(const void* events, const std::vector<store::EventData>& encoded,
+                                  StateBox& state) const {
+  if (!published) return Evolve(events, state);
+  for (const store::EventData& event : encoded) {
+    DAYBOOK_RETURN_IF_ERROR(CheckPublishedSize("the event ", event.type, event.data.size()));
+  }
+  if (!published->has_states && !published->public_bytes) return Evolve(events, state);
+  const google::protobuf::Message& message = UseOf(state, nullptr).state;
+  const std::size_t before = published->has_states ? message.ByteSizeLong() : 0;
+  DAYBOOK_RETURN_IF_ERROR(Evolve(events, state));
+  const std::size_t after = message.ByteSizeLong();
+  // A state that is already too large may shrink, as by an erasure.
+  if (published->has_states && after > before) {
+    DAYBOOK_RETURN_IF_ERROR(CheckPublishedSize("the published state of this ", category(), after));
+  }
+  if (!published->public_bytes) return absl::OkStatus();
+  for (const store::EventData& event : encoded) {
+    if ((event.data.size() + after) * kPublicGrowthMax <= daybook::internal::kMessageBytesMax) continue;
+    std::size_t bytes = 0;
+    DAYBOOK_RETURN_IF_ERROR(GuardUserCode("PublicEventOf", [&] {
+      bytes = published->public_bytes(event, &event == &encoded.back() ? &message : nullptr);
+    }));
+    DAYBOOK_RETURN_IF_ERROR(CheckPublishedSize("the public event of ", event.type, bytes));
+  }
+  return absl::OkStatus();
 }
 
 void AggregateOps::CorrectFold(std::uint64_t correction) const {

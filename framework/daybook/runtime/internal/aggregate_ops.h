@@ -115,6 +115,13 @@ class InputRequest final : public Request {
   }
 };
 
+// What goes to topics of an aggregate, in addition to its events.
+struct Published {
+  bool has_states = false;
+  // Returns the size of an event's public form, or 0 if that needs a `state` that is null. May be empty.
+  std::function<std::size_t(const store::EventData& event, const google::protobuf::Message* state)> public_bytes = {};
+};
+
 // What the committer needs of an aggregate type. Thread safety: const.
 class AggregateOps {
  public:
@@ -147,12 +154,17 @@ class AggregateOps {
   virtual const void* ValueOf(const StateBox& state) const = 0;
   virtual daybook::internal::Parts::PlacementFunction placement() const = 0;
 
+  // Evolves the state with a command's events. kInvalidArgument (reason EVENT_TOO_LARGE): they cannot be published.
+  absl::Status Accept(const void* events, const std::vector<store::EventData>& encoded, StateBox& state) const;
+
   // Changes the fingerprint as a raised fold version would, so that no stored or cached state is used again.
   void CorrectFold(std::uint64_t correction) const;
 
   const OpsRegistry* registry = nullptr;  // that owns it
   // Loads replay a stream instead of using a snapshot below this revision.
   mutable std::atomic<std::uint64_t> snapshot_revision_min = 0;
+  // Set before the first command if the aggregate has an event topic.
+  mutable std::optional<Published> published;
 
  protected:
   mutable std::atomic<std::uint64_t> correction_ = 0;
@@ -367,7 +379,7 @@ class TypedRequest final : public Request {
     }
     decided.kind = Decided::Kind::kEvents;
     status = typed.Encode(&decision->events(), decided.events);
-    return status.ok() ? typed.Evolve(&decision->events(), box) : status;
+    return status.ok() ? typed.Accept(&decision->events(), decided.events, box) : status;
   }
 
  private:

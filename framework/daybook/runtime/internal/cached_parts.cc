@@ -78,7 +78,7 @@ absl::Status CachedParts::Encode() {
 absl::Status CachedParts::Evolve() {
   for (std::size_t i = 0; i < accepted().size(); ++i) {
     CachedState& cached = *encoded_[i].state;
-    const absl::Status evolved = cached.ops->Evolve(accepted()[i]->events(), *cached.state);
+    const absl::Status evolved = cached.ops->Accept(accepted()[i]->events(), encoded_[i].events, *cached.state);
     if (evolved.ok()) continue;
     for (const Encoded& part : encoded()) part.state->broken = true;
     return Annotate(evolved, cached.stream.text());

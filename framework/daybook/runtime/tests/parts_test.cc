@@ -117,6 +117,13 @@ TEST_F(PartsTest, AReaderGetsTheLargestCommandInOneBatch) {
   EXPECT_EQ(store_->Subscribe(Position(4))->NextBatch({1, 1, &codec::IsPart}, absl::Minutes(1))->size(), 257U);
 }
 
+TEST_F(PartsTest, APartThatIsTooLargeForItsTopicLeavesNoTrace) {
+  partition_->Register(std::make_unique<internal::TypedOps<Account>>(SnapshotPolicy::Recommended(), codec::Upcasters()))
+      .published.emplace();
+  EXPECT_EQ(ReasonOf(Lead(Payment(10, "b", std::string(900'000, 'x'))).status()), "EVENT_TOO_LARGE");
+  ExpectNoTrace();
+}
+
 TEST_F(PartsTest, AFailingPartLeavesNoTrace) {
   for (const char* const note : {"throw in decide", "throw in evolve", "not utf-8"}) {
     EXPECT_TRUE(absl::IsInternal(Lead(Payment(4, "b", note)).status())) << note;

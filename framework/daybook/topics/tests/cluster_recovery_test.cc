@@ -258,6 +258,14 @@ TEST(JournalSettingsTest, ANewJournalMustBeReplicatedSafely) {
   EXPECT_THAT(PlanNewJournal(3, {{"unclean.leader.election.enable", "true"}}), HasSubstr("enable=true, not false"));
 }
 
+TEST(JournalSettingsTest, BrokersWithoutMinInsyncReplicasCanHoldAJournal) {
+  const std::unique_ptr<bus::Bus> bus = bus::NewMemoryBus();
+  bus::TopicSpec topic = cluster::JournalTopic(kJournal, kPartitions, 3);
+  topic.config.erase("min.insync.replicas");
+  ASSERT_EQ(bus->admin().CreateTopic(topic, kLong), absl::OkStatus());
+  EXPECT_EQ(internal::PlanJournal({.topic = kJournal, .replication = 3}, *bus).status(), absl::OkStatus());
+}
+
 TEST_F(ClusterRecoveryTest, AJournalInUseWithUnsafeReplicationIsReportedAndServed) {
   bus::TopicSpec topic = cluster::JournalTopic(kJournal, kPartitions, 2);
   topic.config["min.insync.replicas"] = "1";  // as release 0.2.0 creates it

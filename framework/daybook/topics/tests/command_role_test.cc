@@ -259,6 +259,93 @@ TEST_P(CommandRoleTest, WithoutTopicsOnlyTheLogOfTheLastRunAcceptsCommands) {
   EXPECT_FALSE(service_.engine->may_fork());
 }
 
+TEST_P(CommandRoleTest, ACopyOfTheDirectoryAcceptsNoCommandsUntilItIsCompared) {
+  PublishAndRollBack();
+  options_.drain_timeout = absl::ZeroDuration();
+  UnreachableBus brokers(*bus_);
+  options_.gate_timeout = absl::Milliseconds(100);
+  service_.Start(topics::internal::NewCommandRole(options_, &brokers));
+  service_.Await("/readyz?verbose", "compared with the log: ");
+  ExpectEveryPartitionRefuses();
+  brokers.is_down = false;
+  service_.Await("/readyz?verbose", "TOPIC_AHEAD_OF_LOG");
+  service_.Stop();
+}
+
+// The command role does not write the file of the roles, which a backup lacks too.
+TEST_P(CommandRoleTest, ARestoredLogKnowsItsRolesUntilTheyAreDropped) {
+  const auto check = [&] {
+    service_.Stop();
+    return topics::internal::CheckRecordedRoles(service_.settings.data_dir, {}).ToString();
+  };
+  Start();
+  EXPECT_THAT(check(), HasSubstr("--drop_roles=consume_commands,publish_events"));
+  options_.stages.publishes = options_.stages.consumes = false;
+  Start();
+  EXPECT_EQ(check(), "OK");
+}
+
+TEST_P(CommandRoleTest, ACommandWhoseEventOrStateCannotBePublishedIsNotStored) {
+  const auto deposit = [&](char letter, std::size_t bytes) {
+    const pb::Deposit command = runtime::Deposit(1, std::string(bytes, letter));
+    return service_.engine->executor<Account>().ExecuteAndWait("a", command, {}).status();
+  };
+  const auto describe = [](const pb::AccountState&, const bus::StateChange&) { return bus::StateKind{"changed"}; };
+  options_.stages.service.routes[1] = {"account", "account.events", "states", bus::FoldStatesOf<Account>(describe)};
+  options_.stages.publishes = false;  // the limit holds before the log is published
+  Start();
+  ASSERT_EQ(service_.engine->executor<Account>().ExecuteAndWait("a", runtime::Open(), {}).status(), absl::OkStatus());
+  EXPECT_THAT(deposit('a', 900'000).ToString(),
+              HasSubstr("Deposited would have 900006 bytes, but the limit is 900000"));
+  EXPECT_EQ(deposit('a', 500'000), absl::OkStatus());
+  EXPECT_THAT(deposit('b', 500'000).ToString(), HasSubstr("the published state of this account"));
+  EXPECT_EQ(deposit('b', 399'000), absl::OkStatus());
+  EXPECT_EQ(Events(), 3U);
+
+  options_.stages.publishes = true;
+  Start();
+  const std::string longest(4096, 'x');
+  service_.Order("a", 1, std::string(899'994, 'x'), 1,
+                 {.actor = longest, .correlation_id = longest, .causation_id = longest});
+  service_.Await("/status", R"("durable_position":4,"published_position":4)");
+  service_.Stop();
+}
+
+TEST_P(CommandRoleTest, ATopicThatCannotTakeEveryEventIsReportedWithItsCorrection) {
+  const bus::TopicSpec narrow = {.topic = "tab.events",
+                                 .partitions = static_cast<std::int32_t>(GetParam()),
+                                 .config = {{"retention.ms", "-1"}, {"max.message.bytes", "999999"}}};
+  ASSERT_EQ(bus_->admin().CreateTopic(narrow, absl::Minutes(1)), absl::OkStatus());
+  Start();
+  service_.Await("/readyz?exclude=follows", "--entity-name tab.events --add-config max.message.bytes=1048588");
+  service_.Stop();
+}
+
+// Its public events are twice as large as the stored ones.
+struct VerboseTab : Tab {
+  using PublicEvent = std::variant<pb::Ordered>;
+
+  static std::optional<PublicEvent> PublicEventOf(const pb::Settled&) { return std::nullopt; }
+  static std::optional<PublicEvent> PublicEventOf(const pb::Ordered& stored) {
+    pb::Ordered shown;
+    shown.set_item(stored.item() + stored.item());
+    return shown;
+  }
+};
+
+TEST(PublishedSizeTest, TheLimitAppliesToPublicEvents) {
+  App app({.name = "tabs", .about = "", .version = ""});
+  const auto engine = app.Add<VerboseTab>().Open({.published_events = {"tab"}}).value();
+  const auto order = [&](std::size_t bytes) {
+    pb::Order command;
+    command.set_item(std::string(bytes, 'x'));
+    command.set_times(1);
+    return engine->executor<VerboseTab>().ExecuteAndWait("a", command, {}).status();
+  };
+  EXPECT_EQ(order(440'000), absl::OkStatus());
+  EXPECT_EQ(ReasonOf(order(460'000)), "EVENT_TOO_LARGE");
+}
+
 TEST_P(CommandRoleTest, RecoversOnlyALogWithOnePartition) {
   PublishAndRollBack();
   const auto recovered =
@@ -371,7 +458,7 @@ TEST(RecordedRolesTest, ARoleEndsOnlyOnRequest) {
   ASSERT_EQ(topics::internal::RecordRoles(path, {{"consume_commands", "publish_events"}}), absl::OkStatus());
   EXPECT_THAT(CheckRecordedRoles(path, {}).ToString(), HasSubstr("--drop_roles=consume_commands,publish_events"));
   topics::internal::TopicRoles consumer = {.active = {"consume_commands"}};
-  EXPECT_THAT(CheckRecordedRoles(path, consumer).ToString(), HasSubstr("last ran with --publish_events,"));
+  EXPECT_THAT(CheckRecordedRoles(path, consumer).ToString(), HasSubstr("last ran with --publish_events."));
   consumer.dropped = {"publish_events"};
   EXPECT_EQ(CheckRecordedRoles(path, consumer), absl::OkStatus());
   ASSERT_EQ(topics::internal::RecordRoles(path, {}), absl::OkStatus());

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_APP_INTERNAL_ENGINE_COMMAND_GATE_H_
 #define DAYBOOK_APP_INTERNAL_ENGINE_COMMAND_GATE_H_
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,6 +40,8 @@ class CommandGate {
 
   // Refuses commands until the gate opens, instead of queueing them.
   void RefuseWhileWaiting() ABSL_LOCKS_EXCLUDED(change_mu_);
+  // Treats the log as one that does not continue the last run. Call it before OnCompared.
+  void RequireComparison() { continues_last_run_ = false; }
   // Waits until the gate has opened or closed, or the timeout has passed.
   void AwaitDecision(absl::Duration timeout) ABSL_LOCKS_EXCLUDED(change_mu_);
   // Takes what EventPublisherOptions::on_compared gets.
@@ -67,7 +70,7 @@ class CommandGate {
   const std::string data_dir_;
   const Logs logs_;
   History& history_;
-  bool continues_last_run_ = false;                      // constant after Create
+  std::atomic<bool> continues_last_run_ = false;
   std::vector<runtime::StandingPartition*> partitions_;  // constant once the engine is open
 
   absl::Mutex change_mu_ ABSL_ACQUIRED_BEFORE(mu_);

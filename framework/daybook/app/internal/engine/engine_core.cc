@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,28 @@
 #include "daybook/projection/internal/external_model.h"
 
 namespace daybook::app::internal {
+namespace {
+
+std::size_t PublicEventBytes(const std::vector<EventPart>& types, const store::EventData& event, const Message* state) {
+  for (const EventPart& part : types) {
+    if (part.type->GetDescriptor()->full_name() != event.type || (part.needs_state && state == nullptr)) continue;
+    const std::unique_ptr<Message> stored(part.type->New());
+    if (part.to_public == nullptr || !stored->ParseFromString(event.data)) return 0;
+    const std::unique_ptr<Message> shown = part.to_public(state, *stored);
+    return shown == nullptr ? 0 : shown->ByteSizeLong();
+  }
+  return 0;
+}
+
+std::optional<runtime::internal::Published> PublishedOf(const AggregatePart& aggregate, const EngineOptions& options) {
+  if (std::ranges::count(options.published_events, aggregate.category) == 0) return std::nullopt;
+  runtime::internal::Published published;
+  published.has_states = std::ranges::count(options.published_states, aggregate.category) > 0;
+  if (!aggregate.public_types.empty()) published.public_bytes = std::bind_front(PublicEventBytes, aggregate.events);
+  return published;
+}
+
+}  // namespace
 
 EngineCore::EngineCore(std::unique_ptr<LogBackend> backend) : backend_(std::move(backend)) {}
 EngineCore::~EngineCore() = default;
@@ -36,7 +59,7 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   partitions_ = partition_->parts();
   if (!engine.has_whole_log())
     history_.LocateWith([this](const StreamId& stream) { return partition_->PartitionOf(stream); });
-  OpenAggregates(engine, parts);
+  OpenAggregates(engine, parts, options);
   projection::ProjectorOptions projector;
   projector.clock = options.clock;
   projector.on_shown = std::move(options.on_shown);
@@ -65,7 +88,7 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   return absl::OkStatus();
 }
 
-void EngineCore::OpenAggregates(Engine& engine, const ServiceParts& parts) {
+void EngineCore::OpenAggregates(Engine& engine, const ServiceParts& parts, const EngineOptions& options) {
   const std::shared_ptr<PlacementGuard>& placement = backend_->opened().placement;
   for (const AggregatePart& aggregate : parts.aggregates) {
     commanders_.push_back({aggregate.category, aggregate.open(*partition_)});
@@ -73,6 +96,7 @@ void EngineCore::OpenAggregates(Engine& engine, const ServiceParts& parts) {
     const auto* const ops = commanders_.back().commander->ops();
     if (ops != nullptr && placement != nullptr)
       ops->registry->check_stream = std::bind_front(&PlacementGuard::CheckStream, placement);
+    if (ops != nullptr) ops->published = PublishedOf(aggregate, options);
   }
   late_checks_ = std::make_unique<LateChecks>(parts, engine, placement);
 }

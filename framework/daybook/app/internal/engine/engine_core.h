@@ -89,7 +89,7 @@ class EngineCore {
     std::unique_ptr<Commander> commander;
   };
 
-  void OpenAggregates(Engine& engine, const ServiceParts& parts);
+  void OpenAggregates(Engine& engine, const ServiceParts& parts, const EngineOptions& options);
   absl::Status CheckCreate(const StreamId& stream) const;
 
   // Each member depends on the members above it.

@@ -213,8 +213,10 @@ void Client::OnError(rd_kafka_resp_err_t error, std::string_view reason) {
   if (error == RD_KAFKA_RESP_ERR__FATAL) {
     std::array<char, 512> why{};
     const rd_kafka_resp_err_t fatal = rd_kafka_fatal_error(get(), why.data(), why.size());
-    Log(LogLevel::kError, "the Kafka client has failed, and cannot recover",
-        {{"client", name_}, {"why", std::string(why.data())}});
+    if (fatal != RD_KAFKA_RESP_ERR__GAPLESS_GUARANTEE) {  // the sender of a refused record reports that
+      Log(LogLevel::kError, "the Kafka client has failed, and cannot recover",
+          {{"client", name_}, {"why", std::string(why.data())}});
+    }
     fatal_.store(fatal, std::memory_order_release);
     return;
   }

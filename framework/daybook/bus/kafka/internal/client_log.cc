@@ -61,6 +61,8 @@ void OnRdLog(const rd_kafka_t* client, int level, const char* facility, const ch
   Connections* const connections = ConnectionsOfThisThread();
   if (connections != nullptr) NoteFetchLine(facility, text, *connections);
   if (level > kLevelMax) return;
+  // librdkafka warns that this property is experimental, and calls each refusal under it fatal. Neither needs action.
+  if (absl::StrContains(text, "enable.gapless.guarantee") || absl::StrContains(text, "gap-less guarantee")) return;
   LogLevel as = LogLevel::kInfo;
   if (level <= LOG_WARNING) as = level <= LOG_ERR ? LogLevel::kError : LogLevel::kWarning;
   Log(as, "librdkafka",

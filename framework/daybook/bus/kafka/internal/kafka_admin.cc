@@ -5,8 +5,10 @@
 #include <span>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/size_limit.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -80,11 +82,24 @@ absl::StatusOr<EventHandle> KafkaAdmin::Call(rd_kafka_admin_op_t operation, cons
   return event;
 }
 
-absl::Status KafkaAdmin::CreateTopic(const TopicSpec& spec, absl::Duration timeout) {
-  if (spec.replication != 0) return CreateTopic(spec, spec.replication, timeout);
+bool KafkaAdmin::HasLowDefaultLimit(absl::Duration timeout) {
+  const int broker = rd_kafka_controllerid(client_->get(), ToMilliseconds(timeout / 2));
+  TopicSpec settings{.topic = absl::StrCat(broker), .config = {}};
+  if (broker < 0 || !AskConfig(settings, timeout / 2, RD_KAFKA_RESOURCE_BROKER).ok()) return false;
+  std::size_t limit = 0;
+  return absl::SimpleAtoi(ValueInEffect(settings, "message.max.bytes"), &limit) &&
+         limit < daybook::internal::kRecordBytesMax;
+}
+
+absl::Status KafkaAdmin::CreateTopic(const TopicSpec& given, absl::Duration timeout) {
+  const absl::Duration deadline = MonotonicNow() + timeout;
+  TopicSpec spec = given;
+  if (!spec.config.contains("max.message.bytes") && HasLowDefaultLimit(timeout / 2)) {
+    spec.config["max.message.bytes"] = absl::StrCat(kDefaultTopicLimitBytes);
+  }
+  if (spec.replication != 0) return CreateTopic(spec, spec.replication, deadline - MonotonicNow());
   // Three are enough to lose a broker while another one is restarted. Only the controller knows how many brokers there
   // are: the others learn it later.
-  const absl::Duration deadline = MonotonicNow() + timeout;
   absl::Status created;
   for (int copies = 3; copies > 0; --copies) {
     created = CreateTopic(spec, copies, deadline - MonotonicNow());
@@ -166,10 +181,10 @@ absl::StatusOr<TopicSpec> KafkaAdmin::DescribeTopic(std::string_view topic, absl
   return spec;
 }
 
-absl::Status KafkaAdmin::AskConfig(TopicSpec& spec, absl::Duration timeout) {
+absl::Status KafkaAdmin::AskConfig(TopicSpec& spec, absl::Duration timeout, rd_kafka_ResourceType_t type) {
   const std::string& topic = spec.topic;
   const std::string what = "settings of topic " + topic;
-  const ResourceHandle resource(rd_kafka_ConfigResource_new(RD_KAFKA_RESOURCE_TOPIC, topic.c_str()));
+  const ResourceHandle resource(rd_kafka_ConfigResource_new(type, topic.c_str()));
   DAYBOOK_ASSIGN_OR_RETURN(const EventHandle event, Call(
                                                         RD_KAFKA_ADMIN_OP_DESCRIBECONFIGS,
                                                         [&](rd_kafka_AdminOptions_t* options, rd_kafka_queue_t* queue) {

@@ -17,7 +17,7 @@ class KafkaAdmin : public Admin {
  public:
   static absl::StatusOr<std::unique_ptr<KafkaAdmin>> Make(const BusOptions& kafka);
 
-  absl::Status CreateTopic(const TopicSpec& spec, absl::Duration timeout) override;
+  absl::Status CreateTopic(const TopicSpec& given, absl::Duration timeout) override;
   absl::StatusOr<TopicSpec> DescribeTopic(std::string_view topic, absl::Duration timeout) override;
   absl::StatusOr<std::vector<std::string>> ListTopics(absl::Duration timeout) override;
   absl::Status AddPartitions(std::string_view topic, std::int32_t partitions, absl::Duration timeout) override;
@@ -38,8 +38,11 @@ class KafkaAdmin : public Admin {
   void AwaitController(absl::Duration timeout);
   absl::Status CreateTopic(const TopicSpec& spec, int replication, absl::Duration timeout);
   absl::StatusOr<MetadataHandle> Metadata(std::string_view topic, absl::Duration timeout);
-  // Fills in `config` and `inherited`.
-  absl::Status AskConfig(TopicSpec& spec, absl::Duration timeout);
+  // Fills in `config` and `inherited`. For a broker, `spec.topic` is its id.
+  absl::Status AskConfig(TopicSpec& spec, absl::Duration timeout,
+                         rd_kafka_ResourceType_t type = RD_KAFKA_RESOURCE_TOPIC);
+  // Returns whether the brokers' default limit is known to refuse some of our records.
+  bool HasLowDefaultLimit(absl::Duration timeout);
   absl::Status AwaitPartitions(std::string_view topic, std::int32_t partitions, absl::Duration timeout);
 
   const std::unique_ptr<Client> client_;

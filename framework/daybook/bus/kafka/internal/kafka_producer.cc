@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
@@ -20,12 +21,6 @@ namespace {
 constexpr int kPollMs = 100;
 constexpr absl::Duration kReplaceTimeout = absl::Seconds(5);
 
-std::size_t SizeOf(const OutgoingRecord& record) {
-  std::size_t size = record.key.value_or("").size() + record.value.value_or("").size();
-  for (const Header& header : record.headers) size += header.name.size() + header.value.value_or("").size();
-  return size;
-}
-
 absl::Status Unknown(const absl::Status& why) {
   return WithReason(
       absl::UnavailableError(absl::StrCat("it is not known whether the record is in the topic: ", why.message())),
@@ -38,7 +33,7 @@ absl::Status NotDelivered(absl::string_view why) {
 
 // What the caller is told about a record that was given up.
 absl::Status GivenUp(rd_kafka_resp_err_t error, rd_kafka_msg_status_t status, const std::string& topic) {
-  const absl::Status why = WithRight(RdStatus(error, "delivery"), "Write", "topic " + topic);
+  const absl::Status why = WithRight(RdStatus(error, "delivery to " + topic), "Write", "topic " + topic);
   if (status != RD_KAFKA_MSG_STATUS_NOT_PERSISTED) return Unknown(why);
   if (absl::IsUnavailable(why) || absl::IsCancelled(why) || absl::IsFailedPrecondition(why)) {
     return NotDelivered(why.message());
@@ -46,11 +41,21 @@ absl::Status GivenUp(rd_kafka_resp_err_t error, rd_kafka_msg_status_t status, co
   return why;
 }
 
+// Sends nothing more, but learns the fate of what the brokers have received, so that the next producer repeats nothing.
+void AwaitResponses(Client& client) {
+  const absl::Duration deadline = MonotonicNow() + kReplaceTimeout;
+  while (rd_kafka_outq_len(client.get()) > 0 && MonotonicNow() < deadline) {
+    rd_kafka_purge(client.get(), RD_KAFKA_PURGE_F_QUEUE);  // again and again, because retries return to the queue
+    rd_kafka_poll(client.get(), 10);
+  }
+}
+
 }  // namespace
 
 struct KafkaProducer::Pending {
   std::uint64_t number = 0;  // in the order of Send
   std::size_t size = 0;
+  bool is_probe = false;  // see OrderGuard
   std::string topic;
   std::optional<BusPartition> partition;
   std::optional<std::string> key;
@@ -84,6 +89,9 @@ struct KafkaProducer::Answered {
 
 absl::StatusOr<std::unique_ptr<Producer>> KafkaProducer::Make(const BusOptions& kafka, const ProducerOptions& options) {
   if (options.linger < absl::ZeroDuration()) return absl::InvalidArgumentError("ProducerOptions::linger is negative");
+  if (options.is_gapless && options.delivery_timeout != absl::InfiniteDuration()) {
+    return absl::InvalidArgumentError("ProducerOptions::is_gapless needs an infinite delivery_timeout");
+  }
   std::unique_ptr<KafkaProducer> producer(new KafkaProducer(kafka, options));
   {
     absl::MutexLock lock(&producer->client_mu_);
@@ -106,6 +114,7 @@ absl::StatusOr<std::unique_ptr<Client>> KafkaProducer::MakeClient() {
       ConfHandle conf,
       client->MakeConf(
           {{"enable.idempotence", "true"},
+           {"enable.gapless.guarantee", options_.is_gapless ? "true" : "false"},
            {"acks", "all"},
            {"partitioner", "murmur2_random"},
            {"linger.ms", absl::StrCat(absl::ToDoubleMilliseconds(options_.linger))},
@@ -114,6 +123,7 @@ absl::StatusOr<std::unique_ptr<Client>> KafkaProducer::MakeClient() {
            // Ours are counted here, and purged ones have to fit beside those that are sent again.
            {"queue.buffering.max.messages", "10000000"},
            {"queue.buffering.max.kbytes", "2147483647"}}));
+  DAYBOOK_RETURN_IF_ERROR(LimitSizes(options_.sizes, conf.get()));
   rd_kafka_conf_set_dr_msg_cb(conf.get(), OnRdDelivery);
   DAYBOOK_RETURN_IF_ERROR(client->Start(std::move(conf)));
   return client;
@@ -165,7 +175,7 @@ absl::StatusOr<std::unique_ptr<KafkaProducer::Pending>> KafkaProducer::Take(cons
   pending->timestamp = record.timestamp;
   {
     absl::MutexLock lock(&mu_);
-    const bool full = in_flight_ >= options_.in_flight_max ||
+    const bool full = order_.is_probing() || in_flight_ >= options_.in_flight_max ||
                       (in_flight_ > 0 && in_flight_bytes_ + pending->size > options_.in_flight_bytes_max);
     if (full) {
       return WithReason(absl::ResourceExhaustedError(
@@ -175,6 +185,8 @@ absl::StatusOr<std::unique_ptr<KafkaProducer::Pending>> KafkaProducer::Take(cons
     ++in_flight_;
     in_flight_bytes_ += pending->size;
     pending->number = ++last_number_;
+    pending->is_probe = options_.is_gapless && order_.NeedsProbe(record, MonotonicNow());
+    if (pending->is_probe) order_.BeginProbe();
   }
   pending->done = std::move(done);
   return pending;
@@ -196,7 +208,7 @@ std::size_t KafkaProducer::SendTogether(std::span<ToSend> records, absl::Status&
     if (sent.ok()) continue;
     error = sent;
     for (std::size_t left = i; left < taken.size(); ++left) {
-      Release(taken[left]->size);
+      Release(*taken[left]);
       records[left].done = std::move(taken[left]->done);
     }
     return i;
@@ -230,18 +242,20 @@ absl::Status KafkaProducer::SendPending(std::unique_ptr<Pending>& pending) {
       return WithReason(absl::ResourceExhaustedError("the Kafka client is being replaced"), "QUEUE_FULL");
     }
   }
+  if (options_.is_gapless) return client_failure_;
   return absl::UnavailableError(absl::StrCat("there is no Kafka client now: ", client_failure_.message()));
 }
 
-void KafkaProducer::Release(std::size_t bytes) {
+void KafkaProducer::Release(const Pending& pending) {
   absl::MutexLock lock(&mu_);
   --in_flight_;
-  in_flight_bytes_ -= bytes;
+  in_flight_bytes_ -= pending.size;
+  if (pending.is_probe) order_.EndProbe();
 }
 
 absl::Status KafkaProducer::WaitForRoom(std::size_t bytes, absl::Duration timeout) {
   const auto has_room = [this, bytes]() ABSL_SHARED_LOCKS_REQUIRED(mu_) {
-    return in_flight_ < options_.in_flight_max &&
+    return !order_.is_probing() && in_flight_ < options_.in_flight_max &&
            (in_flight_ == 0 || in_flight_bytes_ + bytes <= options_.in_flight_bytes_max);
   };
   absl::MutexLock lock(&mu_);
@@ -285,8 +299,57 @@ void KafkaProducer::Run(const std::stop_token& stop) {
         has_failed = client_->fatal_error() != RD_KAFKA_RESP_ERR_NO_ERROR;
       }
     }
+    if (options_.is_gapless && (has_failed || !failed_.empty()) && End()) return;
     if (has_failed && MonotonicNow() >= recreate_at_) Recreate();
   }
+}
+
+// Moves the failures of the partition that has caused the end to the front, because callers keep the first error.
+absl::Status KafkaProducer::CauseOfEnd(const Client& client) {
+  std::ranges::sort(failed_, {}, [](const Failed& one) { return one.pending->number; });
+  const rd_kafka_resp_err_t fatal = rd_kafka_fatal_error(client.get(), nullptr, 0);
+  const auto first = std::ranges::find_if_not(failed_, IsPurged, &Failed::error);
+  if (first == failed_.end()) {
+    const std::string topic = failed_.empty() ? absl::StrJoin(options_.topics, ", ") : failed_.front().pending->topic;
+    return WithRight(RdStatus(fatal, "the Kafka client failed"), "Write", "topic " + topic);
+  }
+  const std::string topic = first->pending->topic;
+  const std::int32_t partition = first->number;
+  absl::Status cause = GivenUp(first->error, first->status, topic);
+  // The brokers can refuse a batch with an error that has no meaning here.
+  if (fatal == RD_KAFKA_RESP_ERR__GAPLESS_GUARANTEE && (absl::IsCancelled(cause) || absl::IsDataLoss(cause))) {
+    cause = absl::InvalidArgumentError(cause.message());
+  }
+  std::stable_partition(failed_.begin(), failed_.end(),
+                        [&](const Failed& one) { return one.number == partition && one.pending->topic == topic; });
+  return cause;
+}
+
+bool KafkaProducer::End() {
+  absl::Status cause;
+  {
+    absl::MutexLock lock(&client_mu_);
+    if (absl::MutexLock counting(&mu_); in_flight_ == 0) {
+      order_ = OrderGuard();
+      return false;
+    }
+    warm_.clear();
+    if (client_ != nullptr) {
+      AwaitResponses(*client_);
+      Empty(*client_);
+      client_failure_ = CauseOfEnd(*client_);
+      client_ = nullptr;
+    }
+    ++client_number_;
+    cause = client_failure_;
+  }
+  bool is_first = true;
+  for (Failed& one : std::exchange(failed_, {})) {
+    absl::Status why = one.status == RD_KAFKA_MSG_STATUS_NOT_PERSISTED ? NotDelivered(cause.message()) : Unknown(cause);
+    if (std::exchange(is_first, false) && !absl::IsUnavailable(cause)) why = cause;
+    Answer(std::move(one.pending), std::move(why));
+  }
+  return true;
 }
 
 void KafkaProducer::Recreate() {
@@ -376,11 +439,12 @@ void KafkaProducer::OnDelivery(Client& client, const rd_kafka_message_t& message
   std::unique_ptr<Pending> pending(static_cast<Pending*>(message._private));
   if (message.err == RD_KAFKA_RESP_ERR_NO_ERROR) {
     client.SayReachable();
+    if (options_.is_gapless) NoteStored(client, *pending, message);
     Answer(std::move(pending), PlaceOf(client, message));
     return;
   }
   const rd_kafka_msg_status_t status = rd_kafka_message_status(&message);
-  if (&client == failing_ || client.fatal_error() != RD_KAFKA_RESP_ERR_NO_ERROR) {
+  if (options_.is_gapless || &client == failing_ || client.fatal_error() != RD_KAFKA_RESP_ERR_NO_ERROR) {
     failed_.push_back(
         {.pending = std::move(pending), .number = message.partition, .error = message.err, .status = status});
     return;
@@ -389,9 +453,16 @@ void KafkaProducer::OnDelivery(Client& client, const rd_kafka_message_t& message
   Answer(std::move(pending), why);
 }
 
+void KafkaProducer::NoteStored(Client& client, const Pending& pending, const rd_kafka_message_t& message) {
+  const std::int32_t partitions = pending.is_probe && !pending.partition ? CountPartitions(client.get(), message) : 0;
+  absl::MutexLock lock(&mu_);
+  order_.NoteStored(pending.topic, BusPartition(message.partition), MonotonicNow());
+  if (partitions > 0) order_.NotePartitions(pending.topic, partitions);
+}
+
 void KafkaProducer::Answer(std::unique_ptr<Pending> pending, absl::StatusOr<Delivery> result) {
   if (pending->done) pending->done(std::move(result));
-  Release(pending->size);
+  Release(*pending);
 }
 
 }  // namespace daybook::bus::internal

@@ -16,6 +16,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/bus/kafka/internal/client.h"
 #include "daybook/bus/kafka/internal/handles.h"
+#include "daybook/bus/kafka/internal/order_guard.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/bus/producer.h"
 
@@ -23,6 +24,10 @@ namespace daybook::bus::internal {
 
 // Producer over an idempotent client of librdkafka. One thread polls it, answers, and makes a new client when the
 // present one has failed for good.
+//
+// Three things keep a gapless producer from writing behind a refused batch. The broker refuses the batches that are in
+// flight (order_guard.h). librdkafka's enable.gapless.guarantee stops the client before it can renumber them. And no
+// new client sends them again.
 class KafkaProducer : public Producer {
  public:
   static absl::StatusOr<std::unique_ptr<Producer>> Make(const BusOptions& kafka, const ProducerOptions& options);
@@ -52,13 +57,17 @@ class KafkaProducer : public Producer {
   absl::Status SendPending(std::unique_ptr<Pending>& pending);
   void Run(const std::stop_token& stop);
   void Recreate();
+  // Of a gapless producer. End returns false if it had nothing in flight, and may have a new client.
+  bool End();
+  absl::Status CauseOfEnd(const Client& client);
+  void NoteStored(Client& client, const Pending& pending, const rd_kafka_message_t& message);
   // What is left to be answered, outside of any lock.
   std::vector<Answered> SortOut(std::vector<Failed> failed, const absl::Status& refusal)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(client_mu_);
   void Empty(Client& client);
   void OnDelivery(Client& client, const rd_kafka_message_t& message);
   void Answer(std::unique_ptr<Pending> pending, absl::StatusOr<Delivery> result);
-  void Release(std::size_t bytes);
+  void Release(const Pending& pending);
   static Delivery PlaceOf(const Client& client, const rd_kafka_message_t& message);
   static void OnRdDelivery(rd_kafka_t* client, const rd_kafka_message_t* message, void* opaque) noexcept;
 
@@ -74,13 +83,14 @@ class KafkaProducer : public Producer {
   // Of the polling thread.
   std::vector<TopicHandle> warm_;
   Client* failing_ = nullptr;   // whose deliveries are kept in failed_
-  std::vector<Failed> failed_;  // by a fatal error
+  std::vector<Failed> failed_;  // by a fatal error, or by any error if it is gapless
   absl::Duration recreate_at_;  // the earliest time
 
   mutable absl::Mutex mu_;
   std::size_t in_flight_ ABSL_GUARDED_BY(mu_) = 0;
   std::size_t in_flight_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   std::uint64_t last_number_ ABSL_GUARDED_BY(mu_) = 0;
+  OrderGuard order_ ABSL_GUARDED_BY(mu_);  // of a gapless producer
   std::jthread poller_;
 };
 

@@ -18,12 +18,28 @@ namespace daybook::bus::internal {
 void KafkaTransactionalProducer::OnRdDelivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) noexcept {
   Client& client = Client::Of(opaque);
   auto* const producer = static_cast<KafkaTransactionalProducer*>(client.owner);
-  if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
-    client.SayReachable();
-  } else if (&client == producer->client_.get() && producer->undelivered_.ok()) {
-    const std::string topic = rd_kafka_topic_name(message->rkt);
-    producer->undelivered_ = WithRight(RdStatus(message->err, "delivery to " + topic), "Write", "topic " + topic);
+  if (&client == producer->client_.get()) producer->OnDelivery(*message);
+}
+
+void KafkaTransactionalProducer::OnDelivery(const rd_kafka_message_t& message) {
+  const std::string_view topic = rd_kafka_topic_name(message.rkt);
+  const bool is_probe = message._private != nullptr;
+  if (is_probe) order_.EndProbe();
+  if (message.err == RD_KAFKA_RESP_ERR_NO_ERROR) {
+    client_->SayReachable();
+    order_.NoteStored(topic, BusPartition(message.partition), MonotonicNow());
+    if (is_probe && is_probe_placed_by_key_) order_.NotePartitions(topic, CountPartitions(client_->get(), message));
+  } else if (undelivered_.ok() || (is_only_purged_ && !IsPurged(message.err))) {
+    const std::string name(topic);
+    undelivered_ = WithRight(RdStatus(message.err, "delivery to " + name), "Write", "topic " + name);
+    is_only_purged_ = IsPurged(message.err);
   }
+}
+
+bool KafkaTransactionalProducer::AwaitProbe() {
+  // Unlike a poll, a flush does not let the probe linger.
+  if (order_.is_probing()) rd_kafka_flush(client_->get(), ToMilliseconds(absl::Seconds(1)));
+  return !order_.is_probing();
 }
 
 absl::StatusOr<std::unique_ptr<TransactionalProducer>> KafkaTransactionalProducer::Make(
@@ -49,6 +65,7 @@ absl::StatusOr<std::unique_ptr<Client>> KafkaTransactionalProducer::MakeClient()
                         {"retry.backoff.ms", "1"},
                         {"queue.buffering.max.messages", absl::StrCat(options_.in_flight_max)},
                         {"queue.buffering.max.kbytes", absl::StrCat(options_.in_flight_bytes_max / 1024 + 1)}}));
+  DAYBOOK_RETURN_IF_ERROR(LimitSizes(options_.sizes, conf.get()));
   rd_kafka_conf_set_dr_msg_cb(conf.get(), OnRdDelivery);
   DAYBOOK_RETURN_IF_ERROR(client->Start(std::move(conf)));
   return client;
@@ -94,6 +111,7 @@ absl::Status KafkaTransactionalProducer::Init(absl::Duration timeout) {
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Client> fresh, MakeClient());
     Close();
     client_ = std::move(fresh);
+    order_ = OrderGuard();
     is_ready_ = false;
   }
   is_open_ = false;
@@ -114,13 +132,25 @@ absl::Status KafkaTransactionalProducer::Begin() {
 absl::Status KafkaTransactionalProducer::Send(const OutgoingRecord& record) {
   if (record.topic.empty()) return absl::InvalidArgumentError("a record without a topic");
   rd_kafka_poll(client_->get(), 0);
+  const bool may_send = AwaitProbe();
   DAYBOOK_RETURN_IF_ERROR(FatalStatus("send of " + options_.id));
-  const rd_kafka_resp_err_t error = Produce(client_->get(), record, Payload::kCopied, nullptr);
-  if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return absl::OkStatus();
+  if (!may_send) {
+    return WithReason(absl::ResourceExhaustedError("the brokers have not acknowledged an earlier record"),
+                      "QUEUE_FULL");
+  }
+  if (!undelivered_.ok() && is_open_) return Flush(absl::Seconds(1));  // fails with the cause
+  const bool is_probe = order_.NeedsProbe(record, MonotonicNow());
+  const rd_kafka_resp_err_t error = Produce(client_->get(), record, Payload::kCopied, is_probe ? this : nullptr);
+  if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
+    if (is_probe) order_.BeginProbe();
+    is_probe_placed_by_key_ = !record.partition;
+    return absl::OkStatus();
+  }
   DAYBOOK_RETURN_IF_ERROR(FatalStatus("send of " + options_.id));
   const std::string what = absl::StrCat("sending to ", ToAbsl(record.topic));
   if (error == RD_KAFKA_RESP_ERR__QUEUE_FULL) return WithReason(RdStatus(error, what), "QUEUE_FULL");
   if (error == RD_KAFKA_RESP_ERR__STATE) {
+    if (absl::Status cause = Flush(absl::Seconds(1)); absl::IsAborted(cause)) return cause;
     // No transaction is open, or the present one has failed: only the latter is mended by Abort, which Commit says too.
     return WithReason(absl::AbortedError(RdStatus(error, what).message()), "TRANSACTION_ABORT");
   }

@@ -6,6 +6,7 @@
 
 #include "daybook/bus/kafka/internal/client.h"
 #include "daybook/bus/kafka/internal/handles.h"
+#include "daybook/bus/kafka/internal/order_guard.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/bus/transaction.h"
 
@@ -35,6 +36,9 @@ class KafkaTransactionalProducer : public TransactionalProducer {
 
   absl::StatusOr<std::unique_ptr<Client>> MakeClient();
   static void OnRdDelivery(rd_kafka_t* client, const rd_kafka_message_t* message, void* opaque) noexcept;
+  void OnDelivery(const rd_kafka_message_t& message);
+  // Returns false if the probe is still in flight after a second.
+  bool AwaitProbe();
   void Close();
   // What an error object says; takes it over.
   absl::Status Judge(rd_kafka_error_t* error, std::string_view what);
@@ -46,6 +50,9 @@ class KafkaTransactionalProducer : public TransactionalProducer {
   bool is_ready_ = false;           // has been initialised
   bool is_open_ = false;            // a transaction
   absl::Status undelivered_;        // the first record of the open transaction that the broker did not take
+  bool is_only_purged_ = false;     // `undelivered_` does not name the cause
+  OrderGuard order_;                // for readers of uncommitted records
+  bool is_probe_placed_by_key_ = false;
   std::vector<TopicHandle> warm_;
 };
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
@@ -24,7 +25,7 @@ constexpr std::array<std::string_view, 7> kTunable = {
     "retry.backoff.ms", "socket.nagle.disable"};
 
 // What correctness rests on, and where it is set instead.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 25> kOurs = {{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 31> kOurs = {{
     {"bootstrap.servers", "use KafkaOptions::brokers"},
     {"metadata.broker.list", "use KafkaOptions::brokers"},
     {"client.id", "use KafkaOptions::client_id"},
@@ -36,6 +37,12 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 25> kOurs = 
     {"enable.idempotence", "producers are always idempotent"},
     {"acks", "records are always acknowledged by all replicas"},
     {"request.required.acks", "records are always acknowledged by all replicas"},
+    {"enable.gapless.guarantee", "producers that need it set it themselves"},
+    {"retries", "a record that is given up could be overtaken"},
+    {"message.send.max.retries", "a record that is given up could be overtaken"},
+    {"queuing.strategy", "records are always sent in order"},
+    {"group.protocol", "groups always use the classic protocol"},
+    {"log.queue", "readers need the client's log lines at once"},
     {"transactional.id", "use TransactionalProducerOptions::id"},
     {"group.id", "use MembershipOptions::group"},
     {"group.instance.id", "use MembershipOptions::instance_id"},
@@ -86,7 +93,7 @@ absl::StatusOr<std::vector<UserProperty>> PropertiesOf(const KafkaOptions& optio
       of = Role::kConsumer;
     }
     for (const auto& [forbidden, advice] : kOurs) {
-      if (ToStd(name) != forbidden) continue;
+      if (ToStd(absl::StripPrefix(name, "topic.")) != forbidden) continue;
       return absl::InvalidArgumentError(absl::StrCat("Kafka property ", given, " cannot be set: ", ToAbsl(advice)));
     }
     if (of == role) properties.push_back({given, std::string(name), value});
@@ -126,6 +133,18 @@ std::string ValueIn(const rd_kafka_conf_t* conf, const std::string& name) {
   return value.data();
 }
 
+absl::Status LimitSizes(const SizeLimits& sizes, rd_kafka_conf_t* conf) {
+  std::size_t record_bytes = 0;
+  std::size_t batch_bytes = 0;
+  if (!absl::SimpleAtoi(ValueIn(conf, "message.max.bytes"), &record_bytes) ||
+      !absl::SimpleAtoi(ValueIn(conf, "batch.size"), &batch_bytes)) {
+    return absl::InternalError("librdkafka does not report its size limits");
+  }
+  batch_bytes = std::max<std::size_t>(std::min({batch_bytes, record_bytes, sizes.batch_bytes_max}), 1);
+  DAYBOOK_RETURN_IF_ERROR(Set(conf, "batch.size", absl::StrCat(batch_bytes)));
+  return Set(conf, "message.max.bytes", absl::StrCat(std::max(record_bytes, sizes.record_bytes_max)));
+}
+
 absl::StatusOr<ConfHandle> CombineProperties(const KafkaOptions& options, Role role, const std::string& client,
                                              const Settings& own) {
   Settings defaults = Defaults(role);
@@ -135,6 +154,8 @@ absl::StatusOr<ConfHandle> CombineProperties(const KafkaOptions& options, Role r
     (is_tunable ? defaults : fixed)[name] = value;
   }
   ConfHandle conf(rd_kafka_conf_new());
+  // The newer protocol refuses our session timeouts. Versions without this property have only the classic one.
+  if (role == Role::kConsumer && !ValueIn(conf.get(), "group.protocol").empty()) fixed["group.protocol"] = "classic";
   for (const auto& [name, value] : defaults) DAYBOOK_RETURN_IF_ERROR(Set(conf.get(), name, value));
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<UserProperty> properties, PropertiesOf(options, role));
   Settings wanted;

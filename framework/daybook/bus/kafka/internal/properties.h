@@ -19,6 +19,9 @@ using Settings = std::map<std::string, std::string>;
 absl::StatusOr<ConfHandle> CombineProperties(const KafkaOptions& options, Role role, const std::string& client,
                                              const Settings& own);
 
+// Applies a producer's limits to combined properties. The user's may allow larger records, and ask for smaller batches.
+absl::Status LimitSizes(const SizeLimits& sizes, rd_kafka_conf_t* conf);
+
 // Returns the value of a property, or "" if it has none.
 std::string ValueIn(const rd_kafka_conf_t* conf, const std::string& name);
 

@@ -37,6 +37,7 @@ absl::StatusCode CodeOf(rd_kafka_resp_err_t error) {
     case RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE:
     case RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE:
     case RD_KAFKA_RESP_ERR_INVALID_RECORD:
+    case RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP:
     case RD_KAFKA_RESP_ERR_INVALID_PARTITIONS:
     case RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR:
     case RD_KAFKA_RESP_ERR_INVALID_CONFIG:
@@ -77,6 +78,10 @@ absl::Status RdStatus(rd_kafka_resp_err_t error, std::string_view what, std::str
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return absl::OkStatus();
   const std::string text(detail.empty() ? std::string_view(rd_kafka_err2str(error)) : detail);
   return absl::Status(CodeOf(error), absl::StrCat(ToAbsl(what), ": ", text, " (", rd_kafka_err2name(error), ")"));
+}
+
+bool IsPurged(rd_kafka_resp_err_t error) {
+  return error == RD_KAFKA_RESP_ERR__PURGE_QUEUE || error == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT;
 }
 
 absl::Status WithRight(const absl::Status& status, std::string_view operation, std::string_view resource) {

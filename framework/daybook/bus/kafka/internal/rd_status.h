@@ -33,6 +33,9 @@ int ToMilliseconds(absl::Duration timeout);
 // send nanoseconds by mistake.
 Timestamp TimestampOf(const rd_kafka_message_t& message);
 
+// Whether a record was only taken back, because another has failed or its client is closing.
+bool IsPurged(rd_kafka_resp_err_t error);
+
 }  // namespace daybook::bus::internal
 
 #endif  // DAYBOOK_BUS_KAFKA_INTERNAL_RD_STATUS_H_

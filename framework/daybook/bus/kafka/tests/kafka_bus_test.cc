@@ -21,6 +21,7 @@
 #include "daybook/bus/internal/interruptible.h"
 #include "daybook/bus/kafka/internal/properties.h"
 #include "daybook/bus/kafka/tests/broker.h"
+#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 
 namespace daybook::bus {
@@ -56,11 +57,27 @@ TEST(KafkaOptionsTest, ABadValueIsNamed) {
 }
 
 TEST(KafkaOptionsTest, WhatCorrectnessRestsOnIsNotFree) {
-  for (const char* property : {"enable.idempotence", "consumer.isolation.level", "enable.auto.commit", "group.id"}) {
+  for (const char* property : {"enable.idempotence", "consumer.isolation.level", "enable.auto.commit", "group.id",
+                               "group.protocol", "consumer.log.queue", "producer.retries"}) {
     const absl::Status status = WhyRefused({.brokers = "127.0.0.1:1", .properties = {{property, "false"}}});
     EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument);
     EXPECT_THAT(std::string(status.message()), HasSubstr(std::string(property) + " cannot be set: ")) << property;
   }
+}
+
+TEST(KafkaOptionsTest, GroupsUseTheClassicProtocol) {
+  const auto conf = internal::CombineProperties({}, internal::Role::kConsumer, "test", {});
+  EXPECT_THAT(internal::ValueIn(conf.value().get(), "group.protocol"), ::testing::AnyOf("", "classic"));
+}
+
+TEST(KafkaOptionsTest, PropertiesNeitherShrinkRecordsNorEnlargeBatches) {
+  const auto sizes = [](const internal::Settings& properties) {
+    const auto conf = internal::CombineProperties({.properties = properties}, internal::Role::kProducer, "test", {});
+    EXPECT_EQ(internal::LimitSizes({}, conf.value().get()), absl::OkStatus());
+    return internal::ValueIn(conf->get(), "message.max.bytes") + " " + internal::ValueIn(conf->get(), "batch.size");
+  };
+  EXPECT_EQ(sizes({{"message.max.bytes", "5000"}}), "1000000 5000");
+  EXPECT_EQ(sizes({{"message.max.bytes", "9000000"}, {"batch.size", "9000000"}}), "9000000 1000000");
 }
 
 // Returns the value in effect for a consumer whose own value is 1, followed by the log.
@@ -223,6 +240,60 @@ TEST(KafkaBusTest, ATransactionSaysWhichTopicTakesNoRecordOfThatSize) {
   EXPECT_EQ(FailureOf(flushed), TransactionFailure::kAbort) << flushed;
   EXPECT_THAT(std::string(flushed.message()), AllOf(HasSubstr(topic), HasSubstr("MSG_SIZE_TOO_LARGE")));
 }
+
+// Each record is a batch of its own, so several are in flight. The one at the index of the parameter is too large.
+class RefusedRecordTest : public ::testing::TestWithParam<int> {
+ protected:
+  static constexpr int kRecords = 12;
+  static constexpr SizeLimits kSizes = {.batch_bytes_max = 1};
+
+  void SetUp() override {
+    const TopicSpec spec = {.topic = topic_, .config = {{"max.message.bytes", "1000"}}};
+    ASSERT_EQ(bus_->admin().CreateTopic(spec, kBrokerLimit), absl::OkStatus());
+  }
+  OutgoingRecord RecordAt(int index) const {
+    return {.topic = topic_, .key = "key", .value = std::string_view(large_).substr(0, index == GetParam() ? 2000 : 1)};
+  }
+  std::int64_t Stored() const {
+    const auto reader = *bus_->NewConsumer({.name = "test", .isolation = Isolation::kReadUncommitted});
+    return reader->Offsets({topic_, BusPartition(0)}, kBrokerLimit).value().end.value();
+  }
+
+  const std::unique_ptr<Bus> bus_ = *OpenKafkaBus(Plain());
+  const std::string topic_ = testing::UniqueName("narrow");
+  const std::string large_ = std::string(2000, 'x');
+};
+
+TEST_P(RefusedRecordTest, AGaplessProducerStoresNothingBehindIt) {
+  absl::Status first_error;  // of the producer's thread, until Flush
+  const auto producer = *bus_->NewProducer({.name = "test", .topics = {topic_}, .is_gapless = true, .sizes = kSizes});
+  const auto note = [&](const absl::StatusOr<Delivery>& delivery) { first_error.Update(delivery.status()); };
+  for (int i = 0; i < kRecords; ++i) {
+    ASSERT_EQ(producer->WaitForRoom(0, kBrokerLimit), absl::OkStatus());
+    if (!producer->Send(RecordAt(i), note).ok()) break;
+  }
+  ASSERT_EQ(producer->Flush(kBrokerLimit), absl::OkStatus());
+  EXPECT_TRUE(absl::IsInvalidArgument(first_error)) << first_error;
+  EXPECT_THAT(first_error.ToString(), AllOf(HasSubstr(topic_), HasSubstr("MSG_SIZE_TOO_LARGE")));
+  EXPECT_EQ(producer->Send(RecordAt(-1), nullptr), first_error);
+  EXPECT_EQ(Stored(), GetParam()) << testing::DataFault("a record has overtaken a refused one");
+}
+
+TEST_P(RefusedRecordTest, ATransactionStoresNothingBehindIt) {
+  const auto producer = *bus_->NewTransactionalProducer({.id = topic_, .topics = {topic_}, .sizes = kSizes});
+  ASSERT_EQ(producer->Init(kBrokerLimit), absl::OkStatus());
+  absl::Status status = producer->Begin();
+  for (int i = 0; i < kRecords && status.ok(); ++i) {
+    do status = producer->Send(RecordAt(i));
+    while (absl::IsResourceExhausted(status));
+  }
+  if (status.ok()) status = producer->Flush(kBrokerLimit);
+  EXPECT_EQ(FailureOf(status), TransactionFailure::kAbort) << status;
+  EXPECT_THAT(status.ToString(), HasSubstr("MSG_SIZE_TOO_LARGE"));
+  EXPECT_EQ(Stored(), GetParam()) << testing::DataFault("a record has overtaken a refused one");
+}
+
+INSTANTIATE_TEST_SUITE_P(At, RefusedRecordTest, ::testing::Values(0, 1, 4));
 
 TEST(KafkaSecurityTest, MutualTlsCarriesRecords) {
   const absl::Status status = RoundTrip(OverTls(testing::SharedBroker().tls()));

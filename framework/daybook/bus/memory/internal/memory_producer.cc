@@ -10,20 +10,12 @@
 namespace daybook::bus::internal {
 namespace {
 
-constexpr std::size_t kRecordBytesMax = 1'000'000;  // as Kafka's clients unless they are told otherwise
-
-std::size_t SizeOf(const OutgoingRecord& record) {
-  std::size_t size = record.key.value_or("").size() + record.value.value_or("").size();
-  for (const Header& header : record.headers) size += header.name.size() + header.value.value_or("").size();
-  return size;
-}
-
-absl::Status CheckRecord(const OutgoingRecord& record) {
+absl::Status CheckRecord(const OutgoingRecord& record, const SizeLimits& sizes) {
   if (record.topic.empty()) return absl::InvalidArgumentError("a record without a topic");
   const std::size_t size = SizeOf(record);
-  if (size <= kRecordBytesMax) return absl::OkStatus();
+  if (size <= sizes.record_bytes_max) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat("a record of ", size, " bytes; at most ", kRecordBytesMax, " are sent"));
+      absl::StrCat("a record of ", size, " bytes; at most ", sizes.record_bytes_max, " are sent"));
 }
 
 }  // namespace
@@ -53,9 +45,10 @@ std::size_t MemoryProducer::SendTogether(std::span<ToSend> records, absl::Status
 }
 
 absl::Status MemoryProducer::SendOne(ToSend& one) {
-  DAYBOOK_RETURN_IF_ERROR(CheckRecord(one.record));
+  DAYBOOK_RETURN_IF_ERROR(CheckRecord(one.record, options_.sizes));
   const std::size_t bytes = SizeOf(one.record);
   absl::MutexLock order(&order_mu_);
+  DAYBOOK_RETURN_IF_ERROR(ended_);
   {
     absl::MutexLock lock(&mu_);
     if (!HasRoom(bytes)) {
@@ -66,6 +59,7 @@ absl::Status MemoryProducer::SendOne(ToSend& one) {
     in_flight_bytes_ += bytes;
   }
   absl::StatusOr<Delivery> result = broker_.Append(one.record);
+  if (options_.is_gapless) ended_ = result.status();
   absl::MutexLock lock(&mu_);
   answers_.push_back({std::move(one.done), std::move(result), bytes});
   return absl::OkStatus();
@@ -114,7 +108,7 @@ absl::Status MemoryTransactionalProducer::Init(absl::Duration /*timeout*/) {
 }
 
 absl::Status MemoryTransactionalProducer::Send(const OutgoingRecord& record) {
-  DAYBOOK_RETURN_IF_ERROR(CheckRecord(record));
+  DAYBOOK_RETURN_IF_ERROR(CheckRecord(record, options_.sizes));
   return broker_.Send(options_.id, epoch_, record);
 }
 

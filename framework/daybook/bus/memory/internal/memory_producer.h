@@ -39,6 +39,7 @@ class MemoryProducer : public Producer {
   MemoryBroker& broker_;
   const ProducerOptions options_;
   absl::Mutex order_mu_ ABSL_ACQUIRED_BEFORE(mu_);  // appended and answered in one order
+  absl::Status ended_ ABSL_GUARDED_BY(order_mu_);   // the first failure of a gapless producer
   mutable absl::Mutex mu_;
   std::deque<Answer> answers_ ABSL_GUARDED_BY(mu_);
   std::size_t in_flight_ ABSL_GUARDED_BY(mu_) = 0;

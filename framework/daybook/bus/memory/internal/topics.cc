@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/internal/topic_setup.h"
 
 namespace daybook::bus::internal {
 namespace {
@@ -81,6 +82,7 @@ absl::Status Topics::Create(const TopicSpec& spec) {
   topic.incarnation = ++last_incarnation_;
   const auto time = spec.config.find("message.timestamp.type");
   topic.has_append_time = time != spec.config.end() && time->second == "LogAppendTime";
+  topic.record_bytes_max = RecordLimitOf(spec);
   topic.name = std::make_shared<const std::string>(spec.topic);
   topic.partitions.resize(static_cast<std::size_t>(spec.partitions));
   return absl::OkStatus();
@@ -135,6 +137,9 @@ absl::StatusOr<Delivery> Topics::Append(const OutgoingRecord& record, Timestamp 
   }
   if (partition.value() < 0 || partition.value() >= count) {
     return absl::NotFoundError(absl::StrCat(ToAbsl(record.topic), " has no partition ", partition.value()));
+  }
+  if (topic->record_bytes_max && SizeOf(record) > *topic->record_bytes_max) {
+    return absl::InvalidArgumentError(absl::StrCat("the record exceeds max.message.bytes of ", ToAbsl(record.topic)));
   }
   auto stored = std::make_shared<StoredRecord>();
   stored->topic = topic->name;

@@ -66,8 +66,9 @@ class PartitionLog {
 
 struct Topic {
   TopicSpec spec;
-  std::uint64_t incarnation = 0;  // another one after it was deleted and made again
-  bool has_append_time = false;   // message.timestamp.type=LogAppendTime
+  std::uint64_t incarnation = 0;                // another one after it was deleted and made again
+  bool has_append_time = false;                 // message.timestamp.type=LogAppendTime
+  std::optional<std::size_t> record_bytes_max;  // max.message.bytes
   std::shared_ptr<const std::string> name;
   std::vector<PartitionLog> partitions;
 };

@@ -1,6 +1,7 @@
 #include "daybook/topics/internal/publish/command_role.h"
 
 #include <functional>
+#include <optional>
 #include <utility>
 
 #include "daybook/app/first_load.h"
@@ -13,6 +14,7 @@
 #include "daybook/observe/lag_watch.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/publish/latencies.h"
+#include "daybook/topics/internal/publish/recorded_roles.h"
 #include "daybook/topics/internal/publish/stage_status.h"
 #include "daybook/topics/internal/publish/stage_work.h"
 #include "daybook/topics/internal/query/writes_server.h"
@@ -57,6 +59,11 @@ class CommandRole final : public app::Extension {
 
   absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
     options.is_gated = options_.stages.publishes;
+    // Also without --publish_events, which publishes the whole log once it is set.
+    for (const bus::EventRoute& route : options_.stages.service.routes) {
+      options.published_events.push_back(route.category);
+      if (!route.state_topic.empty()) options.published_states.push_back(route.category);
+    }
     // The cluster needs its replica check before it opens, and a later extension may set options.shared_log.
     options.prepare_shared_log = [this, earlier = std::move(options.prepare_shared_log)](app::SharedLog& log) {
       if (earlier) earlier(log);
@@ -79,8 +86,12 @@ class CommandRole final : public app::Extension {
     app::internal::CommandGate* const gate = engine.gate();
     // A queued command would have had its ETag checked against a timeline that may still fork.
     if (gate != nullptr) gate->RefuseWhileWaiting();
+    if (gate != nullptr && IsCopyOfPublisher(engine.directory().path, engine.log(PartitionId()))) {
+      gate->RequireComparison();
+    }
     if (options_.stages.consumes || options_.stages.publishes) DAYBOOK_RETURN_IF_ERROR(StartStages(engine, host));
     if (gate != nullptr) gate->AwaitDecision(options_.gate_timeout);
+    if (engine.conflict().ok()) CopyRolesToLog(engine, host);
     if (options_.writes.address.empty()) return absl::OkStatus();
     WritesServerOptions serving = {options_.writes};
     if (gate != nullptr) serving.readiness = [gate] { return gate->Readiness(); };
@@ -89,6 +100,15 @@ class CommandRole final : public app::Extension {
   }
 
  private:
+  void CopyRolesToLog(app::Engine& engine, app::Host& host) {
+    std::vector<std::string> active;
+    if (options_.stages.consumes) active.emplace_back(kConsumerRole);
+    if (options_.stages.publishes) active.emplace_back(kPublisherRole);
+    roles_.emplace(active, engine.gate() != nullptr ? engine.directory().path : "", engine.log(PartitionId()),
+                   *engine.partitions().front());
+    host.AtStop([this] { roles_.reset(); });
+  }
+
   void GateCluster(app::SharedLog& log) {
     cluster_ = dynamic_cast<ClusterLog*>(&log);
     if (cluster_ == nullptr || !options_.stages.publishes) return;
@@ -158,6 +178,7 @@ class CommandRole final : public app::Extension {
   const CommandRoleOptions options_;
   bus::Bus* const bus_;
   std::unique_ptr<app::FirstLoad> first_load_;  // until Start gives it to the host
+  std::optional<RolesInLog> roles_;
   TopicStages* stages_ = nullptr;
   ClusterLog* cluster_ = nullptr;  // the engine's, in a cluster
 };

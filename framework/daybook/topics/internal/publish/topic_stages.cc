@@ -4,13 +4,16 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "daybook/app/internal/engine/command_gate.h"
 #include "daybook/base/internal/backoff.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/dead_letter.h"
 #include "daybook/bus/internal/retention.h"
 #include "daybook/bus/internal/topic_setup.h"
+#include "daybook/bus/new_topic.h"
 
 namespace daybook::topics::internal {
 namespace {
@@ -18,6 +21,19 @@ namespace {
 constexpr absl::Duration kCreateTopicsTimeout = absl::Seconds(5);
 constexpr absl::Duration kCreateTopicsRetryMin = absl::Milliseconds(500);
 constexpr absl::Duration kCreateTopicsRetryMax = absl::Seconds(3);
+
+// A dead letter that its topic refuses is stored without its content, so those topics may have any limit.
+absl::Status CheckTopicLimits(bus::Admin& admin, const std::vector<bus::TopicSpec>& specs) {
+  std::vector<std::string> problems;
+  for (const bus::TopicSpec& spec : specs) {
+    if (spec.topic.ends_with(bus::DeadLetterTopic(""))) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const bus::TopicSpec present,
+                             bus::DescribeNewTopic(admin, spec.topic, kCreateTopicsTimeout));
+    if (const absl::Status fits = bus::internal::CheckRecordsFit(present); !fits.ok())
+      problems.emplace_back(fits.message());
+  }
+  return problems.empty() ? absl::OkStatus() : absl::FailedPreconditionError(absl::StrJoin(problems, "; "));
+}
 
 // An existing topic may keep its records for longer than `specs` say. It is not changed, because instances that do not
 // have the retention yet would stop publishing.
@@ -37,6 +53,7 @@ absl::Status EnsureServiceTopics(bus::Admin& admin, const std::vector<bus::Topic
         absl::StrCat(ensured.message(), ". If that is intended, set --events_retention or --dead_letter_retention"));
   }
   DAYBOOK_RETURN_IF_ERROR(ensured);
+  DAYBOOK_RETURN_IF_ERROR(CheckTopicLimits(admin, specs));
   for (const bus::TopicSpec& spec : expiring) {
     DAYBOOK_ASSIGN_OR_RETURN(const bus::TopicSpec present, admin.DescribeTopic(spec.topic, kCreateTopicsTimeout));
     const absl::Status expires = bus::internal::CheckRecordsExpire(present, spec.config);

@@ -20,6 +20,10 @@ from tests.system.random.report import RECOVERY_S, SESSION_S, Report
 from tests.system.random.servers import DATABASE, ISSUER, Servers
 
 COMMANDS, EVENTS = "bank.wallet.commands.v1", "bank.wallet.events.v1"
+KAFKA_PROPERTIES = {
+    "short_fetch_queue": "consumer.queued.min.messages=50",  # a reader that catches up pauses, and checks its topic
+    "small_batches": "producer.batch.size=2000",  # several batches are in flight
+}
 TIGHT_LIMITS = {"state_cache_mib": 1, "read_model_cache_mib": 1, "stream_directory_mib": 1, "spill_file_mib": 0,
                 "process_inline_share": 0.5, "in_flight_max": 2, "drain_timeout": "100ms", "writes_timeout": "1s"}
 
@@ -160,8 +164,8 @@ class Deployment(contextlib.ExitStack):
             flags |= {"read_clients_header": "x-read", "write_clients_header": "x-write", "roles_header": "x-roles"}
         if self.plan.has("peer_secret"):
             flags["peer_secret_file"] = self.folder / "peer-secret"
-        if self.plan.has("short_fetch_queue"):  # a reader that catches up pauses, and then checks its topic
-            flags["kafka_properties"] = "consumer.queued.min.messages=50"
+        if properties := [value for feature, value in KAFKA_PROPERTIES.items() if self.plan.has(feature)]:
+            flags["kafka_properties"] = ",".join(properties)
         if self.plan.has("postgres"):
             flags["postgres_url"] = self.servers.postgres.url(DATABASE)
         return flags | (TIGHT_LIMITS if self.plan.has("tight_limits") else {})

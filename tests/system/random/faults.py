@@ -1,12 +1,14 @@
 """Injects faults, heals them, and says what they have broken meanwhile."""
 
 import contextlib
+import secrets
 import signal
 import threading
 from collections.abc import Callable
 
 from tests.system.postgres.wallets import kill_postgres
 from tests.system.random.client import Client
+from tests.system.random.deployment import EVENTS
 from tests.system.random.machine import Disk
 from tests.system.random.node import Node
 from tests.system.random.report import SESSION_S
@@ -14,8 +16,9 @@ from tests.system.random.servers import DATABASE
 from tests.system.random.supervised import Supervised
 from tests.system.random.workload import VICTIM
 
-# These faults are a write, so they come first in their round.
 BAD_NOTES = {"projection_throws": "projection", "outbox_throws": "outbox", "unstorable_row": "NUL \0"}
+WRITING = (*BAD_NOTES, "kafka_refuses")  # these faults include a write, so they come first in their round
+REFUSED_BYTES = 5000
 DISKS = {"full_disk": Disk.FULL, "hanging_disk": Disk.HANGING, "failing_sync": Disk.FAILING_SYNC}
 FOLLOWER = "_follower"
 
@@ -111,6 +114,14 @@ class Faults(contextlib.ExitStack):
         self.callback(thread.join)
         self.callback(healed.set)
 
+    def _refuse_record(self) -> None:
+        """Lowers the event topic's limit, and stores a larger event with several small ones behind it."""
+        client, topics = self._client, self._deployment.servers.topics
+        self._until_healed(lambda limit: topics.configure(EVENTS, "max.message.bytes", limit), REFUSED_BYTES, None)
+        notes = [secrets.token_hex(REFUSED_BYTES), *["small"] * 10]
+        client.send_batch([client.new_write("staff", "post", VICTIM, effects={"note": note}) for note in notes],
+                          self._deployment.balance())
+
     def _break_server(self, name: str, target: int) -> None:
         servers = self._deployment.servers
         broker = 1 + target % servers.brokers
@@ -121,6 +132,8 @@ class Faults(contextlib.ExitStack):
             if servers.kafka.brokers[broker].is_running():
                 servers.kafka.stop(broker)
                 self.callback(servers.kafka.resume, broker)
+        elif name == "kafka_refuses":
+            self._refuse_record()
         elif name == "postgres_down":
             kill_postgres(servers.postgres)
             self.callback(servers.postgres.start)

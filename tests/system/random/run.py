@@ -17,7 +17,7 @@ from tests.system.random.branches import Branches
 from tests.system.random.client import Client
 from tests.system.random.continuous_backup import ContinuousBackup
 from tests.system.random.deployment import Deployment
-from tests.system.random.faults import BAD_NOTES, Faults
+from tests.system.random.faults import WRITING, Faults
 from tests.system.random.history import log_of
 from tests.system.random.liveness import CANARIES, Liveness
 from tests.system.random.plan import FAULTS, RELEASES, REPOSITORY_RESTORES, Plan, Round
@@ -169,7 +169,7 @@ class Run:
             self.liveness.settle()
 
     def _endure(self, step: Round, faults: Faults) -> None:
-        for name, target in sorted(step.faults, key=lambda fault: fault[0] not in BAD_NOTES):
+        for name, target in sorted(step.faults, key=lambda fault: fault[0] not in WRITING):
             self.workload.await_burst(2)
             faults.inject(name, target)
         if not step.faults or step.duration == "brief":

@@ -35,8 +35,9 @@ function(daybook_random_plans name)
 endfunction()
 
 daybook_random_plans(plans continuous-backup copies cluster failing-disk kills query-service-rebuild
-                     restore sweeps topics)
-daybook_random_plans(mistakes cluster-mistakes topic-mistakes old-files wrong-files access-mistakes)
+                     refused-records restore sweeps topics)
+daybook_random_plans(mistakes cluster-mistakes topic-mistakes old-files wrong-files access-mistakes
+                     repository-mishaps)
 set(short_plan ${CMAKE_CURRENT_SOURCE_DIR}/plans/query-service-rebuild.json)
 daybook_random_test(finds_duplicates ${short_plan} --seeded-bug=dedup_unchecked_in_store)
 set_tests_properties(random.finds_duplicates PROPERTIES PASS_REGULAR_EXPRESSION "rule 1, duplicate")

@@ -21,17 +21,19 @@ from tests.system.random.plan import (
     KAFKA_MISTAKES,
     MISTAKES,
     RELEASES,
+    REPOSITORY_MISHAPS,
     REPOSITORY_RESTORES,
     WRONG_FILES,
     Round,
 )
 from tests.system.random.report import DETECTION_S, PROGRESS_S, SESSION_S, Abort
+from tests.system.random.repository_mishaps import RepositoryMishaps
 from tests.system.random.servers import DATABASE
 from tests.system.random.workload import VICTIM
 
 # These wait until everything works again. All other actions begin during their round's faults.
 AFTER_RECOVERY = ("restore", "restore_database", "damage_replica", "sweep", "migrate_log", *REPOSITORY_RESTORES,
-                  *MISTAKES)
+                  *REPOSITORY_MISHAPS, *MISTAKES)
 
 
 class Operator:
@@ -41,6 +43,9 @@ class Operator:
         self.healed = threading.Event()
         self.back_up, self.restore, self.restore_database = backups.back_up, backups.restore, backups.restore_database
         self.lose_machine, self.restore_to_time = continuous.lose_machine, continuous.restore_to_time
+        mishaps = RepositoryMishaps(continuous)
+        self.step_clock, self.cut_upload = mishaps.step_clock, mishaps.cut_upload
+        self.clone_machine = mishaps.clone_machine
         self._files, self._kafka = FileMistakes(backups), KafkaMistakes(backups)
 
     def perform(self, action: str, target: int) -> None:

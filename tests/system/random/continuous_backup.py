@@ -105,10 +105,16 @@ class ContinuousBackup:
         self._continue()
 
     def check_repository(self) -> None:
-        """At the end of a run, the repository is sound, and has every write."""
+        """The repository is sound, and has every write that was reported as backed up."""
         with self.follower.stopped():
             self._spans()
-            self._try_restore(None)
+            self.try_restore(None)
+
+    def try_restore(self, moment: int | None) -> None:
+        self._restore(*self._trial_paths(), moment)
+
+    def restore_problem(self, moment: int | None) -> str:
+        return self._run_restore(*self._trial_paths(), moment)[1]
 
     def _accept(self, options: list[str]) -> None:
         if options != self.follower.options:
@@ -136,7 +142,7 @@ class ContinuousBackup:
         moment = None
         if latest is not None:
             self._try_gap(spans := self._spans())
-            self._try_restore(self._covered_time(spans, latest))
+            self.try_restore(self._covered_time(spans, latest))
             moment = self._covered_time(spans, latest)
         self._restored_until, log = self._restore(self.node.data_dir, self.deployment.erasure_register, moment)
         self.report.note(f"{self.node} is restored {'to a chosen time' if moment else 'to the latest moment'}, "
@@ -171,19 +177,16 @@ class ContinuousBackup:
             if any(restores.was_protected(self.history, self.follower.protections, monotonic_time(one))
                    for one in (first + 1, moment, last - 1)):
                 self.report.violate(1, "false_gap", f"the repository lacks {format_time(first)} to {format_time(last)}")
-            problem = self._run_restore(*self._trial_paths(), moment)[1]
+            problem = self.restore_problem(moment)
             nearest = [parse_time(text) for text in re.findall(r"nearest \w+ time is (\S+Z)", problem)]
             if NOT_COVERED not in problem or nearest != [edge for edge in (first, last) if covers(spans, edge)]:
                 self.report.violate(1, "gap_unnoticed", f"{format_time(moment)} lies between {format_time(first)} and "
                                                         f"{format_time(last)}, but {problem or 'it is restored'}")
-        self._try_restore(self._rng.choice(edges[1:-1]))
+        self.try_restore(self._rng.choice(edges[1:-1]))
 
     def _trial_paths(self) -> tuple[pathlib.Path, pathlib.Path]:
         shutil.rmtree(folder := self.deployment.folder / "trial", ignore_errors=True)
         return folder / "data", folder / "erasures"
-
-    def _try_restore(self, moment: int | None) -> None:
-        self._restore(*self._trial_paths(), moment)
 
     def _run_restore(self, data_dir: pathlib.Path, register: pathlib.Path | None,
                      moment: int | None) -> tuple[str, str]:
@@ -209,7 +212,9 @@ class ContinuousBackup:
     def _spans(self) -> list[Span]:
         found = json.loads(self._output(run_tool("verify", self.follower.repository, "--json")))["spans"]
         self.report.note("the repository covers " + ", ".join(f"{one['from']} to {one['until']}" for one in found))
-        return sorted((parse_time(one["from"]), parse_time(one["until"])) for one in found)
+        spans = {(parse_time(one["from"]), parse_time(one["until"])) for one in found}
+        # The span of an idle copy lies within the service's.
+        return sorted(one for one in spans if not any(first < one[0] and one[1] < last for first, last in spans))
 
     def _output(self, result: tuple[str, str]) -> str:
         output, problem = result

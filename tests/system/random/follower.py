@@ -15,8 +15,8 @@ from tests.system.random.supervised import Supervised
 
 
 class Follower(Supervised):
-    def __init__(self, service: Node, repository: pathlib.Path, report: Report) -> None:
-        super().__init__(repository.with_name("follower.log"), report)
+    def __init__(self, service: Node, repository: pathlib.Path, report: Report, name: str = "follower") -> None:
+        super().__init__(repository.with_name(f"{name}.log"), report)
         self.repository = repository
         self.options = ["--init"]
         self.refusals: list[str] = []  # its last words, each time that it has exited with an error
@@ -31,10 +31,13 @@ class Follower(Supervised):
         with self._lock:
             self.options, self.failed_starts, self._start_at = options, 0, 0.0
 
+    def command(self, repository: object) -> list[str]:
+        return [str(TOOL), "backup", self._service.address("admin"), str(repository), "--follow",
+                "--upload_every=200ms", "--base_every=5s", *self.options]
+
     def _launch(self) -> subprocess.Popen[bytes]:
         (scratch := self.log.with_suffix(".tmp")).mkdir(exist_ok=True)
-        command = [str(TOOL), "backup", self._service.address("admin"), str(self.repository), "--follow",
-                   "--upload_every=200ms", "--base_every=5s", *self.options]
+        command = self.command(self.repository)
         with self.log.open("ab") as output:
             return subprocess.Popen(command, stdout=output, stderr=output, env=os.environ | {"TMPDIR": str(scratch)})
 

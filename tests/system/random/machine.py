@@ -1,4 +1,4 @@
-"""One process's disk and outgoing connections, through service/machine.cc."""
+"""One process's disk, clock and outgoing connections, through service/machine.cc."""
 
 import asyncio
 import contextlib
@@ -11,6 +11,8 @@ from collections.abc import Iterable, Iterator
 
 from stack.base import HOST
 
+CLOCK = 2 + 65536  # the index after the disk and the ports
+
 
 class Disk(enum.IntEnum):
     SOUND = 0
@@ -22,7 +24,7 @@ class Disk(enum.IntEnum):
 class Machine:
     def __init__(self, file: pathlib.Path) -> None:
         self.file = file
-        file.write_bytes(bytes(2 * (2 + 65536)))
+        file.write_bytes(bytes(2 * (CLOCK + 1)))
         with file.open("r+b") as opened:
             self._shared = mmap.mmap(opened.fileno(), 0)
         self._cuts: list[set[int]] = []
@@ -38,6 +40,9 @@ class Machine:
 
     def set_disk_mib(self, size: int) -> None:
         self._set(1, size)
+
+    def set_clock(self, ahead_s: int) -> None:
+        struct.pack_into("h", self._shared, 2 * CLOCK, ahead_s)
 
     def intercept(self, port: int) -> None:
         """Sends later connections to this loopback port through a proxy, so that they can be cut."""

@@ -17,7 +17,7 @@ FEATURES = {
     "retention": "replicated", "query_service": "replicated", "quick_moves": "copies", "four_instances": "copies",
     "zones": "copies", "protect": "rules", "pinned": "partitions", "continuous_backup": "single",
     "timed_erasure": "outbox", "topic_listener": "listener_and_topics", "short_fetch_queue": "kafka",
-    "peer_secret": "peers", "second_register": "erasure",
+    "peer_secret": "peers", "second_register": "erasure", "small_batches": "topics",
 }
 FEATURE_SHARES = {"topics": 0.25, "stored_timers": 0.15, "query_service": 0.25, "four_instances": 0.3,
                   "heavy_load": 0.2, "frequent_sweeps": 0.35, "zones": 0.3, "pinned": 0.4,
@@ -27,10 +27,10 @@ FAULTS = {
     "kill": "", "crash_loop": "", "freeze": "", "full_disk": "", "hanging_disk": "", "failing_sync": "",
     "cut_peers": "peers", "cut_kafka": "kafka", "cut_postgres": "postgres", "cut_everything": "peers",
     "kafka_down": "kafka", "kafka_hangs": "kafka", "postgres_down": "postgres", "freeze_in_transaction": "postgres",
-    "partner_down": "calls", "partner_hangs": "calls", "partner_refuses": "saga",
+    "partner_down": "calls", "partner_hangs": "calls", "partner_refuses": "calls",
     "projection_throws": "projection", "outbox_throws": "outbox", "unstorable_row": "postgres",
     "kill_follower": "continuous_backup", "crash_loop_follower": "continuous_backup",
-    "freeze_follower": "continuous_backup",
+    "freeze_follower": "continuous_backup", "kafka_refuses": "topics",
 }
 RELEASES = {"new_fold": "", "forgotten_fold": "", "new_placement": "partitions", "new_command_name": "outbox"}
 # A part of a data directory is rolled back, deleted, or taken from another installation. "folders" means the log and
@@ -50,7 +50,8 @@ MISTAKES = WRONG_FILES | KAFKA_MISTAKES | ACCESS_MISTAKES | {
     "lose_history_file": "single",
 }
 REPOSITORY_RESTORES = {"lose_machine": "continuous_backup", "restore_to_time": "continuous_backup"}
-ACTIONS = RELEASES | MISTAKES | REPOSITORY_RESTORES | {
+REPOSITORY_MISHAPS = dict.fromkeys(("step_clock", "clone_machine", "cut_upload"), "continuous_backup")
+ACTIONS = RELEASES | MISTAKES | REPOSITORY_RESTORES | REPOSITORY_MISHAPS | {
     "back_up": "", "restore": "", "sweep": "erasure", "rebuild_models": "", "rebuild_tables": "postgres",
     "restore_database": "postgres", "restart": "", "lose_directory": "peers",
     "grow": "replicated", "shrink": "repairs", "replace_volumes": "replicated", "small_volumes": "copies",
@@ -125,7 +126,8 @@ class Plan:
 def weight(name: str, needed: str) -> float:
     """Costly deployments prefer what only they can test. The many mistakes must not crowd out the other actions."""
     is_preferred = needed in ("replicated", "copies", "repairs", "single_publisher") or name == "kill"
-    return (3 if is_preferred or name in REPOSITORY_RESTORES else 1) * (0.3 if name in MISTAKES else 1)
+    is_preferred = is_preferred or name in REPOSITORY_RESTORES | REPOSITORY_MISHAPS
+    return (3 if is_preferred else 1) * (0.3 if name in MISTAKES else 1)
 
 
 def draw_round(plan: Plan, rng: random.Random) -> Round:

@@ -1,4 +1,5 @@
-// A preloaded library through which the random test breaks one process's disk and redirects its connections.
+// A preloaded library through which the random test breaks one process's disk and clock, and redirects its
+// connections.
 // The test changes the file RANDOM_MACHINE, which both have mapped. RANDOM_DISK is the folder on that disk.
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -16,6 +17,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
+#include <ctime>
 #include <filesystem>
 #include <string>
 #include <system_error>
@@ -28,10 +30,12 @@ struct Machine {
   std::atomic<Disk> disk;
   std::atomic<std::uint16_t> disk_mib;                    // 0 = the real size
   std::array<std::atomic<std::uint16_t>, 65536> proxies;  // by destination port; 0 = none
+  std::atomic<std::int16_t> clock_ahead_s;
 };
 
 const Machine* machine = nullptr;
 const char* disk_folder = nullptr;
+int (*real_clock_gettime)(clockid_t, timespec*) = nullptr;
 
 __attribute__((constructor)) void Attach() {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -40,6 +44,7 @@ __attribute__((constructor)) void Attach() {
   if (path == nullptr || disk_folder == nullptr) std::abort();
   const void* const mapped = mmap(nullptr, sizeof(Machine), PROT_READ, MAP_SHARED, open(path, O_RDONLY), 0);
   if (mapped == MAP_FAILED) std::abort();
+  real_clock_gettime = reinterpret_cast<decltype(real_clock_gettime)>(dlsym(RTLD_NEXT, "clock_gettime"));
   machine = static_cast<const Machine*>(mapped);
 }
 
@@ -87,6 +92,13 @@ int fsync(int file) { return Sync(SYS_fsync, file); }
 int fdatasync(int file) { return Sync(SYS_fdatasync, file); }
 int statvfs(const char* path, struct statvfs* space) noexcept { return MeasureDisk("statvfs", path, space); }
 int statvfs64(const char* path, struct statvfs64* space) noexcept { return MeasureDisk("statvfs64", path, space); }
+
+int clock_gettime(clockid_t clock, timespec* time) noexcept {
+  if (machine == nullptr) return static_cast<int>(syscall(SYS_clock_gettime, clock, time));
+  const int result = real_clock_gettime(clock, time);
+  if (result == 0 && clock == CLOCK_REALTIME) time->tv_sec += machine->clock_ahead_s;
+  return result;
+}
 
 int connect(int socket, const sockaddr* address, socklen_t size) {
   sockaddr_in6 redirected = {};  // both families have the port at the same offset

@@ -1,0 +1,163 @@
+"""What can mislead a repository: a stepped clock, a copy of the machine, and an upload that is cut off."""
+
+import contextlib
+import math
+import os
+import pathlib
+import re
+import secrets
+import shlex
+import shutil
+import signal
+import subprocess
+import time
+from collections.abc import Iterator
+
+from stack import s3
+from stack.base import HOST
+from tests.system.random import final
+from tests.system.random.continuous_backup import ContinuousBackup, wall_time
+from tests.system.random.deployment import tool_problem
+from tests.system.random.follower import Follower
+from tests.system.random.history import FOREIGN
+from tests.system.random.liveness import CANARIES
+from tests.system.random.node import Node
+from tests.system.random.restores import Protection
+from tests.system.random.workload import GROUPS, VICTIM
+
+STEP_S = 10
+CLOCK_SAMPLING_S = 2.5  # a running program reads the system's clock only every two seconds
+SLOW_BYTES = 32 << 10  # rclone writes this much before it slows down
+SLOW_RCLONE = '#!/bin/sh\ncase "$1" in rcat|copyto) export RCLONE_BWLIMIT=1k;; esac\nexec {} "$@"\n'
+
+
+class RepositoryMishaps:
+    def __init__(self, continuous: ContinuousBackup) -> None:
+        self.continuous, self.follower, self.node = continuous, continuous.follower, continuous.node
+        self.client, self.deployment, self.report = continuous.client, continuous.deployment, continuous.report
+        self.workload = continuous.branches.workload
+
+    def step_clock(self, target: int) -> None:
+        """The clock is ahead for an even target, and otherwise behind. It is then corrected."""
+        with self.workload.paused():
+            final.await_effects(self.client)  # no timer is left to fire early
+            moments = [self._moment_between_writes()]
+            for step in (-STEP_S if target % 2 else STEP_S, 0):
+                self.report.note(f"the clock of {self.node} is off by {step} s")
+                self.node.machine.set_clock(step)
+                time.sleep(CLOCK_SAMPLING_S)
+                moments.append(self._moment_between_writes())
+            for moment in moments:
+                self._restores_or_refuses(moment, "clock")
+            self.continuous.check_repository()
+            self._renew_repository()
+
+    def clone_machine(self, target: int) -> None:
+        """A copy follows into the same repository, and takes a write. For an odd target, the real follower is down."""
+        with self.workload.paused():
+            final.await_effects(self.client)
+            with self._copy_of_service() as copy, contextlib.closing(self._follower_of(copy)) as follower:
+                self.continuous.resume_after("")
+                with self.follower.stopped(signal.SIGKILL) if target % 2 else contextlib.nullcontext():
+                    follower.start()
+                    self._await_verdict(follower)
+                    body = {"owner": "ann", "client_id": "north", "entry": FOREIGN}
+                    request = f"PUT /wallets/{GROUPS[0]}.ann.{FOREIGN}"
+                    self.report.require(6, "no_start",
+                                        lambda: self.client.request(copy, "staff", request, body).status >= 300)
+                    if target % 4 < 2:  # otherwise, the two followers race
+                        self._await_verdict(follower)
+                self.client.execute("post", CANARIES[0])
+                self._await_verdict(self.follower)
+                self._await_verdict(follower)
+                if self.follower.backed_up_until > self.client.history.acknowledged()[-1].end:
+                    self._restores_or_refuses(None, "--span=")
+            self._supersede_copy()
+
+    def cut_upload(self, _: int) -> None:
+        """A follower writes through rclone and a slow link, and is killed as soon as a new object is visible."""
+        def objects() -> set[pathlib.Path]:
+            return {path for name in ("segments", "unfinished") for path in (self.follower.repository / name).glob("*")}
+
+        (folder := self.deployment.folder / "rclone").mkdir(exist_ok=True)
+        (folder / "rclone").write_text(SLOW_RCLONE.format(shlex.quote(shutil.which("rclone") or "false")), "utf-8")
+        (folder / "rclone").chmod(0o755)
+        environment = s3.rclone_environment(folder / "rclone.conf")
+        environment |= {"PATH": f"{folder}:{environment['PATH']}", "TMPDIR": str(folder)}
+        with self.follower.stopped(signal.SIGKILL), self.follower.log.open("ab") as log:
+            for note in (secrets.token_hex(SLOW_BYTES), "small"):
+                self.client.execute("post", VICTIM, effects={"note": note})
+            before = objects()
+            with subprocess.Popen(self.follower.command(f"rclone::local:{self.follower.repository}"), stdout=log,
+                                  stderr=log, env=environment, start_new_session=True) as slow:
+                try:
+                    self.report.require(6, "backup_stalls", lambda: "" if objects() - before else "no upload begins")
+                finally:
+                    os.killpg(slow.pid, signal.SIGKILL)
+            self.report.note(f"the upload is cut off at {[path.name for path in objects() - before]}")
+            self.continuous.check_repository()
+
+    def _moment_between_writes(self) -> int:
+        self.client.execute("post", CANARIES[0])
+        moment = wall_time(time.monotonic() + 0.2)
+        time.sleep(0.4)
+        self.client.execute("post", CANARIES[0])
+        self.continuous.resume_after("")
+        return moment
+
+    def _restores_or_refuses(self, moment: int | None, cause: str) -> None:
+        if not (problem := self.continuous.restore_problem(moment)):
+            self.continuous.try_restore(moment)
+        elif cause in problem:
+            self.report.note(problem)
+        else:
+            self.report.violate(1, "backup_damaged", problem)
+
+    def _renew_repository(self) -> None:
+        """Later rounds expect every covered time to be restorable."""
+        with self.follower.stopped(signal.SIGKILL):
+            shutil.rmtree(self.follower.repository)
+            self.report.require(6, "tool_fails", lambda: tool_problem(
+                "backup", self.node.address("admin"), self.follower.repository, "--init"), 0)
+        self.report.require(6, "backup_stalls", lambda: len(list(self.follower.repository.glob("backups/*"))) < 2)
+        self.follower.protections[:] = [Protection(time.monotonic(), -math.inf)]
+
+    @contextlib.contextmanager
+    def _copy_of_service(self) -> Iterator[Node]:
+        """It reaches no partner, database or broker."""
+        with self.deployment.other_installation(continuous_backup="true") as copy:
+            with copy.stopped(signal.SIGKILL), self.node.stopped():
+                shutil.rmtree(copy.data_dir, ignore_errors=True)
+                shutil.copytree(self.node.data_dir, copy.data_dir)
+                copy.flags["partner_url"] = f"http://{HOST}:{copy.ports['cluster']}"
+                if self.deployment.plan.has("topics"):
+                    copy.flags["drop_roles"] = "publish_events,consume_commands"
+                if register := self.deployment.erasure_register:
+                    copy.flags["erasure_register"] = shutil.copy(register, f"{register}.copy")
+            self.report.require(6, "no_start", lambda: copy.admin("/continuous_backup").status != 200)
+            yield copy
+            copy.close()
+        shutil.rmtree(copy.data_dir)
+
+    def _follower_of(self, copy: Node) -> Follower:
+        follower = Follower(copy, self.follower.repository, self.report, "copied-follower")
+        follower.set_options([])
+        return follower
+
+    def _await_verdict(self, follower: Follower) -> None:
+        begin = time.monotonic()
+        self.report.require(6, "backup_stalls", lambda: "" if follower.refusals or follower.backed_up_until > begin
+                            else f"{follower} neither catches up nor refuses")
+
+    def _supersede_copy(self) -> None:
+        """One command, which the refusal has named, must give the repository back to the real service."""
+        backup = ("backup", self.node.address("admin"), self.follower.repository)
+        with self.follower.stopped(signal.SIGKILL):
+            if problem := tool_problem(*backup):
+                self.report.note(problem)
+                advice = re.findall(r"--supersede=\S+", problem)
+                self.report.require(6, "locked_out", lambda: tool_problem(*backup, *advice), 0)
+            self.follower.refusals.clear()
+        self.client.execute("post", CANARIES[0])
+        self.continuous.resume_after("")
+        self.continuous.check_repository()

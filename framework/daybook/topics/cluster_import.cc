@@ -16,6 +16,7 @@
 #include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/cluster/import_source.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
+#include "daybook/topics/internal/publish/recorded_roles.h"
 
 namespace daybook::topics {
 namespace {
@@ -73,6 +74,7 @@ absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, cons
   };
   DAYBOOK_ASSIGN_OR_RETURN(const cluster::ImportReport done,
                            cluster::ImportLogs(options, bus, from, plan.partitions, open_copies));
+  DAYBOOK_RETURN_IF_ERROR(internal::InheritPublisherRole(import.from, settings.data_dir));
   const std::filesystem::path mark = std::filesystem::path(settings.data_dir) / store::internal::kImportingFolder;
   std::filesystem::remove(mark, error);
   if (error) return absl::UnavailableError(mark.string() + ": " + error.message() + ". Check --data_dir");

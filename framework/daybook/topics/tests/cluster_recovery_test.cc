@@ -27,6 +27,7 @@
 #include "daybook/topics/cluster_import.h"
 #include "daybook/topics/internal/cluster/expired_replica.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
+#include "daybook/topics/internal/publish/recorded_roles.h"
 #include "daybook/topics/tests/cluster_on_disk.h"
 
 namespace daybook::topics::cluster_recovery_test {
@@ -104,6 +105,14 @@ TEST_F(ClusterRecoveryTest, ADirectoryWithDataCreatesNoTopic) {
   EXPECT_THAT(JoinRefusal("a", {.journal = "new"}), HasSubstr("Correct --cluster"));
   EXPECT_THAT(TextOf(Import("embedded", "a")), HasSubstr("name a new --data_dir"));
   EXPECT_FALSE(HasTopic("new"));
+}
+
+TEST_F(ClusterRecoveryTest, TheImportOfAPublishedLogMustPublish) {
+  Alone("embedded").OpenAccounts();
+  ASSERT_EQ(internal::RecordRoles(Path("embedded"), {.active = {internal::kPublisherRole}}), absl::OkStatus());
+  ASSERT_EQ(Import("embedded", "a"), absl::OkStatus());
+  EXPECT_THAT(TextOf(internal::CheckRecordedRoles(Path("a"), {})), HasSubstr("--publish_events"));
+  Join("a", {.journal = "new"}).DepositToAll();
 }
 
 TEST_F(ClusterRecoveryTest, ANewJournalNeedsInitAndItsReplicasDoNot) {

@@ -9,7 +9,9 @@
 #include "daybook/app/status_json.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/reason.h"
+#include "daybook/bus/command_record.h"
 #include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/send_and_wait.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/forwarding_bus.h"
@@ -308,6 +310,25 @@ TEST_P(CommandRoleTest, ACommandWhoseEventOrStateCannotBePublishedIsNotStored) {
   service_.Order("a", 1, std::string(899'994, 'x'), 1,
                  {.actor = longest, .correlation_id = longest, .causation_id = longest});
   service_.Await("/status", R"("durable_position":4,"published_position":4)");
+  service_.Stop();
+}
+
+TEST_P(CommandRoleTest, ACommandFromATopicWhoseEventIsTooLargeBecomesADeadLetter) {
+  Start();
+  service_.Await("/readyz?verbose", "[+]topics ok");
+  pb::Order order;
+  order.set_item(std::string(950'000, 'x'));
+  order.set_times(1);
+  const bus::BusCommand command = {.id = CommandId(NameBasedUuid(Uuid(), "large")),
+                                   .stream = StreamId("tab", "a"),
+                                   .type = std::string(order.GetTypeName()),
+                                   .payload = order.SerializeAsString(),
+                                   .source = "/test"};
+  bus::HeaderList headers;
+  const bus::OutgoingRecord record = bus::EncodeCommand("commands", command, headers).value();
+  ASSERT_EQ(bus::SendAndWait(*bus_, "test", {&record, 1}, absl::Minutes(1)), absl::OkStatus());
+  service_.Await("/dead-letters", "EVENT_TOO_LARGE");
+  EXPECT_EQ(Events(), 0U);
   service_.Stop();
 }
 

@@ -94,6 +94,12 @@ absl::Status RecordRoles(const std::string& data_dir, const TopicRoles& roles) {
   return daybook::internal::ReplaceFile(RolesPathIn(data_dir), text);
 }
 
+absl::Status InheritPublisherRole(const std::string& from, const std::string& data_dir) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> roles, ReadLastRoles(from));
+  if (std::ranges::count(roles, kPublisherRole) == 0) return absl::OkStatus();
+  return RecordRoles(data_dir, {.active = {kPublisherRole}});
+}
+
 bool IsCopyOfPublisher(const std::string& data_dir, store::EventStore& log) {
   const std::string text = log.FindInputPosition(kRolesInput).value_or(std::nullopt).value_or("");
   const std::size_t folder = text.find(kFolderPrefix);

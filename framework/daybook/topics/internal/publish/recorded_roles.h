@@ -32,6 +32,9 @@ absl::Status CheckRecordedRoles(const std::string& data_dir, const TopicRoles& r
 // Records the active roles.
 absl::Status RecordRoles(const std::string& data_dir, const TopicRoles& roles);
 
+// If the log in `from` published, `data_dir` must too: it has imported that log, which may be older than the topics.
+absl::Status InheritPublisherRole(const std::string& from, const std::string& data_dir);
+
 // Returns whether the log last published from another folder. A copy of a whole data directory looks like the original
 // in every other way, but may be older than the topics.
 bool IsCopyOfPublisher(const std::string& data_dir, store::EventStore& log);

@@ -6,6 +6,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <regex>
 #include <set>
 #include <utility>
 
@@ -29,7 +30,6 @@ constexpr std::string_view kConfluentAvro = "io.confluent.connect.avro.AvroConve
 constexpr std::string_view kApicurioAvro = "io.apicurio.registry.utils.converter.AvroConverter";
 constexpr std::string_view kKeyConverter = "key.converter";
 constexpr std::string_view kValueConverter = "value.converter";
-constexpr std::string_view kTables = "table.include.list";
 constexpr std::string_view kDecimalMode = "decimal.handling.mode";
 constexpr std::string_view kTimeMode = "time.precision.mode";
 constexpr std::string_view kHeartbeatInterval = "heartbeat.interval.ms";
@@ -59,7 +59,8 @@ constexpr std::array kSettings = {
                      "initial"},
     ConnectorSetting{"snapshot.include.collection.list", "", "rows that are older than the connector are missing", ""},
     ConnectorSetting{"snapshot.select.statement.overrides", "", "rows are missing from the snapshot", ""},
-    ConnectorSetting{"skipped.operations", "none", "a TRUNCATE is not noticed, and the rows stay", "t"},
+    ConnectorSetting{"skipped.operations", "none",
+                     "the skipped operations are lost, so rows are missing, outdated or left over", "t"},
     ConnectorSetting{"provide.transaction.metadata", "true", "a command may show half of a transaction", "false"},
     ConnectorSetting{kDecimalMode, "string",
                      "decimals lose digits, or their point moves when the column's scale changes", "precise"},
@@ -217,18 +218,57 @@ bool NamesCapturedTable(const Catalog& catalog, std::string_view list) {
   });
 }
 
-// Captured tables that the list does not name. None if it holds a pattern: only PostgreSQL's names tell then.
-std::vector<std::string> TablesLeftOut(const Catalog& catalog, const ConnectorConfiguration& configuration) {
-  const auto list = configuration.find(std::string(kTables));
-  if (list == configuration.end() || list->second.empty()) return {};
-  const std::string plain = absl::StrReplaceAll(list->second, {{"\\.", "."}, {" ", ""}});
-  if (plain.find_first_of("*+?[(|^\\") != std::string::npos) return {};
-  const std::set<std::string> named = absl::StrSplit(absl::AsciiStrToLower(plain), ',');
-  std::vector<std::string> missing;
-  for (const Table& table : catalog.tables()) {
-    if (!named.contains(absl::AsciiStrToLower(table.name))) missing.push_back(table.name);
+// One of Debezium's lists of names and regular expressions, which ignore case.
+class NameList {
+ public:
+  // nullopt: the list is not set, or needs Java's regular expressions.
+  static std::optional<NameList> Of(const ConnectorConfiguration& configuration, const std::string& setting) {
+    const auto found = configuration.find(setting);
+    if (found == configuration.end() || absl::StripAsciiWhitespace(found->second).empty()) return std::nullopt;
+    if (absl::StrContains(found->second, "\\Q") || absl::StrContains(found->second, "\\p")) return std::nullopt;
+    NameList list;
+    for (const absl::string_view part : absl::StrSplit(found->second, ',')) {
+      const std::string pattern(absl::StripAsciiWhitespace(part));
+      const std::string plain = absl::StrReplaceAll(pattern, {{"\\.", "."}});
+      if (plain.find_first_of("*+?[(|^$\\") == std::string::npos) {
+        list.names_.insert(absl::AsciiStrToLower(plain));
+        continue;
+      }
+      try {
+        list.patterns_.emplace_back(pattern, std::regex::icase);
+      } catch (const std::regex_error&) {
+        return std::nullopt;
+      }
+    }
+    return list;
   }
-  return missing;
+
+  bool Matches(const std::string& name) const {
+    return names_.contains(absl::AsciiStrToLower(name)) ||
+           std::ranges::any_of(patterns_, [&](const std::regex& one) { return std::regex_match(name, one); });
+  }
+
+ private:
+  std::set<std::string> names_;
+  std::vector<std::regex> patterns_;
+};
+
+void CheckTableFilters(const Catalog& catalog, const ConnectorConfiguration& configuration,
+                       std::vector<SettingProblem>& problems) {
+  for (const std::string setting :
+       {"schema.include.list", "schema.exclude.list", "table.include.list", "table.exclude.list"}) {
+    const std::optional<NameList> list = NameList::Of(configuration, setting);
+    if (!list) continue;
+    const bool includes = absl::StrContains(setting, "include");
+    std::set<std::string> left_out;
+    for (const Table& table : catalog.tables()) {
+      const std::string name = setting.starts_with("schema") ? table.name.substr(0, table.name.find('.')) : table.name;
+      if (list->Matches(name) != includes) left_out.insert(name);
+    }
+    if (left_out.empty()) continue;
+    problems.push_back({setting, absl::StrCat("changes of captured tables never arrive. ",
+                                              includes ? "Add " : "Remove ", absl::StrJoin(left_out, ", "))});
+  }
 }
 
 // Hexadecimal digits are valid base64, so no record reveals this setting.
@@ -336,10 +376,7 @@ std::vector<SettingProblem> CheckConfiguration(const Catalog& catalog, const Con
                           "captured columns from it"});
     }
   }
-  if (const std::vector<std::string> missing = TablesLeftOut(catalog, configuration); !missing.empty()) {
-    problems.push_back({std::string(kTables),
-                        absl::StrCat("changes of captured tables never arrive. Add ", absl::StrJoin(missing, ", "))});
-  }
+  CheckTableFilters(catalog, configuration, problems);
   return problems;
 }
 

@@ -259,5 +259,18 @@ TEST_F(ConnectorSettingsTest, ACapturedTableThatTheConnectorLeavesOutIsNamed) {
   EXPECT_THAT(Wrong(configuration), IsEmpty());
 }
 
+TEST_F(ConnectorSettingsTest, EveryFilterThatHidesACapturedTableIsNamed) {
+  for (const auto& [setting, harmless, harmful] : {std::tuple("table.include.list", "PUBLIC.(.+)", "public.o.*"),
+                                                   {"table.exclude.list", "public.notes", "x, public.n[a-z]te"},
+                                                   {"schema.include.list", "other,public", "other"},
+                                                   {"schema.exclude.list", "audit.*", "pub.*"}}) {
+    ConnectorConfiguration configuration = AsDocumented();
+    configuration[setting] = harmless;
+    EXPECT_THAT(Wrong(configuration), IsEmpty()) << setting;
+    configuration[setting] = harmful;
+    EXPECT_THAT(Wrong(configuration), ::testing::ElementsAre(setting));
+  }
+}
+
 }  // namespace
 }  // namespace daybook::cdc

@@ -1,5 +1,6 @@
 #include "daybook/capture/capture.h"
 
+#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/direct_capture.h"
+#include "daybook/capture/dead_letter_files.h"
 #include "daybook/capture/executor_sink.h"
 #include "daybook/capture/file_feed.h"
 #include "daybook/capture/gateway_status.h"
@@ -52,6 +54,21 @@ void RecordDirectCapture(const Database& database, app::Engine& engine, app::Hos
   };
   host.Keep(std::make_unique<daybook::internal::PeriodicTask>(kDirectCaptureInterval, record));
   host.AtStop(record);
+}
+
+// The dead letters of an earlier capture stay visible while the service captures nothing.
+void AddEarlierLetters(const Database& database, const std::string& data_dir, app::Host& host) {
+  const auto refuse = [](const bus::OutgoingRecord&) {
+    return absl::FailedPreconditionError(absl::StrCat("this service captures nothing. Start it with ",
+                                                      Setting("instance"), " or ", Setting("sources"), ", and resend"));
+  };
+  std::vector<DeadLetterFiles::Source> files;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(data_dir + "/dead-letters", error)) {
+    const std::string name = entry.path().stem();
+    if (entry.path().extension() == ".ndjson" && name.starts_with(database.name + "-")) files.push_back({name, refuse});
+  }
+  if (!files.empty()) host.AddDeadLetters(host.Keep(std::make_unique<DeadLetterFiles>(data_dir, std::move(files))));
 }
 
 class CaptureInApp final : public app::Extension {
@@ -162,7 +179,10 @@ absl::Status CaptureInApp::Configure(app::EngineOptions& options, app::Host& /*h
 }
 
 absl::Status CaptureInApp::Start(app::Engine& engine, app::Host& host) {
-  if (!captures()) return absl::OkStatus();
+  if (!captures()) {
+    AddEarlierLetters(database_, live_.data_dir, host);
+    return absl::OkStatus();
+  }
   if (engine.is_shared()) {  // through a program's own SharedLog, which declares no role
     return absl::InvalidArgumentError(
         absl::StrCat("a cluster cannot capture a database: run `", database_.service, " --gateway_only` beside it"));
@@ -189,6 +209,8 @@ absl::Status CaptureInApp::StartFile(app::Engine& engine, app::Host& host) const
   internal::AddIncompletePage(host.pages(), [&feed, instance = instance_] {
     return internal::IncompleteBySource{{instance, feed.incomplete_transactions()}};
   });
+  host.AddSharedCheck("follows",
+                      [&feed, instance = instance_] { return internal::CheckNoneBlocked(instance, feed.counters()); });
   host.health().AddCheck("gateway", [&feed] { return feed.Readiness(); });
   return absl::OkStatus();
 }

@@ -28,16 +28,6 @@ namespace daybook::capture {
 
 namespace {
 
-absl::Status CheckNoneBlocked(const LiveGatewayStatus& status) {
-  for (const LiveGatewayStatus::Instance& one : status.instances) {
-    if (one.counters.blocked == 0) continue;
-    return absl::UnavailableError(absl::StrCat(one.counters.blocked, " aggregate(s) of ",
-                                               status.database->Called(one.source.instance),
-                                               " wait for an incomplete transaction: see /incomplete-transactions"));
-  }
-  return absl::OkStatus();
-}
-
 // Whether changes arrive: the connectors live, and the gateway does not fall behind.
 void AddFollowingChecks(const LiveGateway& live, SourceWatch& connectors, const std::vector<Source>& sources,
                         app::Host& host) {
@@ -47,7 +37,9 @@ void AddFollowingChecks(const LiveGateway& live, SourceWatch& connectors, const 
                         if (status.phase == LiveGatewayStatus::Phase::kStopped)
                           return absl::OkStatus();  // see "gateway"
                         DAYBOOK_RETURN_IF_ERROR(connectors.Check(status));
-                        DAYBOOK_RETURN_IF_ERROR(CheckNoneBlocked(status));
+                        for (const LiveGatewayStatus::Instance& one : status.instances) {
+                          DAYBOOK_RETURN_IF_ERROR(internal::CheckNoneBlocked(one.source.instance, one.counters));
+                        }
                         const auto [position, end] = ReadOf(status);
                         return lag->Check(position, end, MonotonicNow());
                       });

@@ -87,7 +87,7 @@ class ProcessTest(unittest.TestCase):
 
     def test_what_cannot_be_opened_exits_with_1_and_is_named(self):
         for flags, told in ((["--bos_records=/nonexistent/file", "--bos_instance=uk"], "/nonexistent/file"),
-                            (["--http_address=256.1.1.1:1"], "256.1.1.1"),
+                            (["--http_address=256.1.1.1:1", "--behind_proxy"], "256.1.1.1"),
                             ([f"--bos_records={SAMPLE}", "--bos_instance=U K"], "instance")):
             done = run(f"--data_dir={self.data_dir}", "--http_address=127.0.0.1:0", "--grpc_address=127.0.0.1:0",
                        "--admin_address=127.0.0.1:0", *flags)
@@ -216,9 +216,12 @@ class ProcessTest(unittest.TestCase):
             found = json.loads(body)["transactions"]
             metrics = service.request("GET", "/metrics", edge="admin")[2].decode()
             self.assertIn(f"gateway_incomplete_transactions {len(found)}\n", metrics)
+            readiness = service.request("GET", "/readyz?verbose", edge="admin")[2].decode()
+            self.assertEqual("wait for an incomplete transaction" in readiness, bool(found), readiness)
             return found
 
-        with Service(BINARY, self.data_dir, f"--bos_records={part}", "--bos_instance=uk") as service:
+        with Service(BINARY, self.data_dir, f"--bos_records={part}", "--bos_instance=uk",
+                     until=Service.SERVING) as service:
             (one,) = listed(service)
             line = service.wait_line("a source transaction is incomplete")
             self.assertEqual((line["level"], line["transaction"], line["lacks"]), ("warning", number, "changes"))
@@ -228,7 +231,8 @@ class ProcessTest(unittest.TestCase):
                              ["public.core_bankaccount"])
             self.assertEqual(service.stop(), 0)
         for file, wanted in ((part, [one]), (rest, [])):
-            with Service(BINARY, self.data_dir, f"--bos_records={file}", "--bos_instance=uk") as service:
+            with Service(BINARY, self.data_dir, f"--bos_records={file}", "--bos_instance=uk",
+                         until=Service.SERVING) as service:
                 self.assertEqual(listed(service), wanted)
                 self.assertEqual(service.stop(), 0)
 

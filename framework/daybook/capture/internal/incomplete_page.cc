@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 
 namespace daybook::capture::internal {
@@ -29,6 +30,12 @@ boost::json::object IncompleteJson(const std::string& source, const cdc::Incompl
 }
 
 }  // namespace
+
+absl::Status CheckNoneBlocked(const std::string& source, const cdc::GatewayCounters& counters) {
+  if (counters.blocked == 0) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(counters.blocked, " aggregate(s) of ", source,
+                                             " wait for an incomplete transaction: see /incomplete-transactions"));
+}
 
 void AddIncompletePage(http::Router& pages, std::function<IncompleteBySource()> list) {
   const auto answer = [list = std::move(list)](const http::Request&) {

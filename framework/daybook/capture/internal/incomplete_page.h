@@ -12,6 +12,9 @@ namespace daybook::capture::internal {
 
 using IncompleteBySource = std::map<std::string, cdc::IncompleteTransactions>;
 
+// kUnavailable if aggregates of the source wait for an incomplete transaction.
+absl::Status CheckNoneBlocked(const std::string& source, const cdc::GatewayCounters& counters);
+
 // Adds GET /incomplete-transactions. `list` is called for each request, from any thread.
 void AddIncompletePage(http::Router& pages, std::function<IncompleteBySource()> list);
 

@@ -88,10 +88,15 @@ TEST_F(CaptureTest, ARejectedCommandBecomesADeadLetter) {
                       << Inserted(1, "address", R"({"id":5,"city":""})")
                       << Inserted(2, "parcel", R"({"id":7,"client_id":1,"address_id":5})");
   ASSERT_EQ(Parse({"--depot_records=" + file, "--instance=north"}), absl::OkStatus());
-  const auto running = app_.Start(settings_).value();
-  http::testing::Client admin(running->admin_port());
-  EXPECT_TRUE(Eventually(
-      [&] { return admin.Get("/dead-letters")->body.find("rejected it: NO_ADDRESS") != std::string::npos; }));
+  const auto lists_letter = [this] {
+    const auto running = app_.Start(settings_).value();
+    http::testing::Client admin(running->admin_port());
+    return Eventually(
+        [&] { return admin.Get("/dead-letters")->body.find("rejected it: NO_ADDRESS") != std::string::npos; });
+  };
+  EXPECT_TRUE(lists_letter());
+  ASSERT_EQ(Parse({"--depot_records=", "--instance="}), absl::OkStatus());
+  EXPECT_TRUE(lists_letter()) << "also while nothing is captured";
 }
 
 TEST_F(CaptureTest, ADryRunEscapesAStreamsKey) {

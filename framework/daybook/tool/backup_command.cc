@@ -135,8 +135,12 @@ absl::StatusOr<absl::Duration> IntervalOf(const Arguments& call, const char* opt
 
 absl::StatusOr<absl::Duration> KeepForOf(const Arguments& call) {
   const std::string text = call.Value("keep_for").value_or("forever");
-  DAYBOOK_ASSIGN_OR_RETURN(const absl::Duration keep_for, daybook::internal::ParseRetention("keep_for", text));
-  if (keep_for >= kKeepForMin) return keep_for;
+  absl::StatusOr<absl::Duration> keep_for = daybook::internal::ParseRetention("keep_for", text);
+  if (!keep_for.ok() && !text.ends_with('m')) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--keep_for must be from 1d to 36500d, such as 21d, or forever, not \"", text, "\""));
+  }
+  if (!keep_for.ok() || *keep_for >= kKeepForMin) return keep_for;
   return absl::InvalidArgumentError(absl::StrCat(
       "--keep_for=", text, " is too short, because a running restore may still need older backups. Give 1d or more"));
 }

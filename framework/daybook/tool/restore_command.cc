@@ -124,7 +124,7 @@ absl::Status RunRestore(const std::vector<std::string>& arguments, std::ostream&
   }
   out << backup.path.string() << " is restored: " << backup.list.Describe();
   if (is_consistent) {
-    out << (restored.is_time_doubtful ? ", up to when a doubtful clock showed " : ", everything acknowledged before ")
+    out << (restored.is_time_doubtful ? ", up to the span's unconfirmed time " : ", everything acknowledged before ")
         << FormatTimestamp(restored.until);
   } else {
     out << ", possibly inconsistent";

@@ -9,17 +9,14 @@
 #include "beneficiary/api/internal/erase_guard.h"
 #include "beneficiary/domain/identity.h"
 #include "beneficiary/read_models/render.h"
-#include "daybook/app/key_reuse.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/base/uuid_source.h"
 
 namespace beneficiary {
 
 namespace app = daybook::app;
 namespace runtime = daybook::runtime;
-using daybook::CommandId;
 using daybook::LogPlaces;
 using daybook::StreamId;
 using daybook::WithReason;
@@ -71,12 +68,6 @@ absl::StatusOr<T> UnlessParked(const absl::Status& parked, absl::StatusOr<T> all
   return parked;
 }
 
-bool AddsBankAccount(const Beneficiary::Command& command) {
-  const auto* const amends = std::get_if<commands::v1::AmendBeneficiary>(&command);
-  return amends != nullptr ? amends->new_bank_accounts_size() > 0
-                           : std::holds_alternative<commands::v1::AddBankAccount>(command);
-}
-
 // Null for who may write everything: there is nothing to ask. A stream without a beneficiary is for who creates one,
 // for a client that has been looked at.
 runtime::Executor<Beneficiary>::Guard GuardOf(const app::ClientSet& writable, bool creates) {
@@ -113,14 +104,6 @@ void Service::Write(const app::Caller& caller, Beneficiary::Command command, app
   write.creates = registers != nullptr;
   if (registers != nullptr && !caller.writable.Contains(registers->client_id())) return done(Denied());
   if (auto* const result = std::get_if<commands::v1::RecordScreeningResult>(&command)) result->set_manual(true);
-  if (engine_ != nullptr && !write.options.fingerprint.empty() && AddsBankAccount(command)) {
-    const absl::StatusOr<CommandId> id = app::UnexpiredCommandId(
-        engine_->partition(), StreamId(Beneficiary::kCategory, write.id), write.options.id,
-        [](CommandId of) { return daybook::NameBasedUuid(kNamespace, CreatedBankAccountName(of, 0)).ToString(); });
-    if (!id.ok()) return done(id.status());
-    if (write.options.private_id == write.options.id) write.options.private_id = *id;
-    write.options.id = *id;
-  }
   auto guard = GuardOf(caller.writable, write.creates);
   if (std::holds_alternative<commands::v1::UndoHere>(command)) {
     // An erased beneficiary has no client, so no other caller could retry the request or look up its operation.

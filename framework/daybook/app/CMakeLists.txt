@@ -3,7 +3,7 @@ daybook_module(app
   HEADERS admin_server.h admission.h answer_metrics.h answers.h app.h batch.h build_id.h caller.h canonical_json.h
           checkpoints.h conditions.h data_directory.h data_wait.h dead_letter_pages.h edge_settings.h edges.h engine.h
           event_page.h extension.h first_load.h health_watch.h history.h host.h html_text.h identifiers.h
-          internal/event_parts.h internal/service_parts.h json_calls.h key_reuse.h pipeline.h embedded.h
+          internal/event_parts.h internal/service_parts.h json_calls.h pipeline.h embedded.h
           json_fields.h json_text.h lag_board.h local_only.h long_reads.h masked_json.h message_json.h model_pages.h
           operation.h parked_letters.h partition_metrics.h process_metrics.h process_watch.h read_model_status.h
           schemas.h settings.h shared_log.h state_page.h status_json.h tracing.h verify.h write_head.h
@@ -11,7 +11,7 @@ daybook_module(app
           admin_protection.h ports.h query.h internal/query_part.h
   SOURCES admission.cc answers.cc app.cc app_every.cc app_main.cc batch.cc build_id.cc caller.cc checkpoints.cc
           conditions.cc data_directory.cc data_wait.cc edge_settings.cc edges.cc engine.cc extension.cc first_load.cc
-          health_watch.cc history.cc host.cc identifiers.cc json_calls.cc key_reuse.cc long_reads.cc operation.cc
+          health_watch.cc history.cc host.cc identifiers.cc json_calls.cc long_reads.cc operation.cc
           parked_letters.cc pipeline.cc process_watch.cc read_model_status.cc schedule.cc schemas.cc settings.cc
           settings_for_tests.cc ticks.cc tracing.cc verify.cc write_head.cc app_start.cc embedded.cc
           embedded_calls.cc admin_settings.cc ports.cc
@@ -28,7 +28,7 @@ daybook_module(app
           internal/admin/console_routes.cc internal/admin/process_routes.cc internal/admin/status_registry.cc
           internal/admin/upcast_page.cc internal/base64.cc internal/admin/operator_gate.cc
           internal/admin/backup_feed.cc internal/admin/leader_calls.cc internal/engine/peer_channel.cc
-          internal/api/authentication.cc internal/lists/external_scan.cc
+          internal/api/authentication.cc internal/api/creation.cc internal/lists/external_scan.cc
           internal/api/access_checks.cc internal/api/api.cc internal/api/event_history.cc
           internal/access/access_report.cc internal/access/access_rules.cc internal/access/condition.cc
           internal/access/declarations.cc internal/access/exposures.cc internal/access/policy.cc
@@ -45,7 +45,8 @@ daybook_module(app
           internal/engine/model_gates.cc internal/engine/log_readers.cc
           internal/upgrade/fold_record.cc internal/upgrade/fold_sample.cc internal/upgrade/fold_watch.cc
           internal/upgrade/late_checks.cc internal/upgrade/log_sample.cc internal/upgrade/placement_guard.cc
-          internal/upgrade/feed_sample.cc internal/upgrade/plan_upgrade.cc internal/upgrade/upgrade_check.cc
+          internal/upgrade/check_progress.cc internal/upgrade/tag_check.cc
+          internal/upgrade/plan_upgrade.cc internal/upgrade/upgrade_check.cc
           internal/engine/local_log.cc internal/engine/log_backend.cc internal/engine/remote_log.cc
           internal/engine/replicated_log.cc internal/engine/stored_log.cc internal/engine/engine_core.cc
           internal/startup/assembly.cc internal/startup/listeners.cc internal/startup/model_lineage.cc

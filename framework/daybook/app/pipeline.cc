@@ -9,9 +9,9 @@
 #include "absl/strings/str_replace.h"
 #include "daybook/app/identifiers.h"
 #include "daybook/app/internal/access/access_rules.h"
+#include "daybook/app/internal/api/creation.h"
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/internal/engine/model_check.h"
-#include "daybook/app/key_reuse.h"
 #include "daybook/app/read_model_status.h"
 #include "daybook/base/check.h"
 #include "daybook/base/clock.h"
@@ -21,6 +21,17 @@
 #include "daybook/base/uuid_source.h"
 
 namespace daybook::app {
+namespace {
+
+// The caller may have meant a new request, so success would be wrong.
+absl::Status KeyExpired() {
+  return WithReason(absl::AlreadyExistsError(
+                        "A request with this Idempotency-Key was executed, and its outcome has expired. It was not "
+                        "executed again. Read the resource to see its effect, and give a new request a new key."),
+                    "IDEMPOTENCY_KEY_EXPIRED");
+}
+
+}  // namespace
 
 struct Pipeline::Impl : ApiContext {
   Impl(const ApiContext& context, PipelineOptions given) : ApiContext(context), options(std::move(given)) {
@@ -161,6 +172,7 @@ void Pipeline::ExecuteWith(std::string_view category, Submit submit, Write write
                                          std::move(done)](absl::StatusOr<runtime::CommandOutcome>&& outcome) mutable {
     if (absl::IsPermissionDenied(outcome.status())) return done(impl->Reword(outcome.status()));
     if (!outcome.ok()) return done(outcome.status());
+    if (outcome->expired) return done(KeyExpired());
     if (outcome->rejection || !prefer.wait) return done(impl->ResultOf(*std::move(outcome)));
     LogPlaces places = {outcome->place()};
     auto respond = [impl, prefer, stored = *std::move(outcome),
@@ -184,11 +196,13 @@ void Pipeline::ExecuteWith(std::string_view category, Submit submit, Write write
   }
   Engine& engine = *impl_->engine;
   if (!write.creates) return submit(engine, write.id, std::move(write.options), std::move(decided));
-  auto attempt = [&engine, submit = std::move(submit)](const StreamId& stream, runtime::CommandOptions options,
-                                                       runtime::OutcomeHandler handler) {
-    submit(engine, stream.key(), std::move(options), std::move(handler));
+  StreamId stream = stream_of(write.options.id);
+  auto attempt = [&engine, submit = std::move(submit), key = std::string(stream.key())](
+                     runtime::CommandOptions options, runtime::OutcomeHandler handler) {
+    submit(engine, key, std::move(options), std::move(handler));
   };
-  ExecuteCreate(engine.partition(), std::move(write.options), stream_of, std::move(attempt), std::move(decided));
+  internal::ExecuteCreate(engine.partition(), std::move(stream), std::move(write.options), std::move(attempt),
+                          std::move(decided));
 }
 
 Answer Pipeline::ResponseTo(const absl::StatusOr<WriteResult>& result, absl::FunctionRef<http::Response()> accepted) {

@@ -34,7 +34,7 @@ struct PipelineOptions {
 // Everything about a write except its command.
 struct Write {
   std::string id = {};   // the aggregate's key
-  bool creates = false;  // generates the key instead, so that a retry gets the same one (key_reuse.h)
+  bool creates = false;  // generates the key instead, so that a retry gets the same one
   runtime::CommandOptions options = {};
   Preconditions conditions = {};
   Prefer prefer = {};               // an unknown read model stands for all

@@ -6,7 +6,7 @@ daybook_module(base
           rate_limiter.cc reason.cc secret_file.cc seeded_bugs.cc shape.cc status.cc strings.cc tls.cc trace.cc
           url.cc uuid_source.cc internal/periodic_task.cc internal/seal.cc internal/trace_context.cc
           embedding.cc proxy_flag.cc internal/certificates.cc internal/credential_status.cc internal/renewed_tls.cc
-          internal/json_doubles.cc internal/parse_retention.cc peer_secret.cc
+          internal/json_doubles.cc internal/parse_retention.cc internal/violations.cc peer_secret.cc
   HOT hash.cc
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
          absl::flat_hash_map absl::flat_hash_set absl::hash absl::flags

@@ -376,6 +376,7 @@ absl::Status Import::AddRows(std::size_t log) {
   DAYBOOK_RETURN_IF_ERROR(logs_[log]->ForEachOutcome([&](const store::OutcomeRow& row) -> absl::Status {
     v1::Outcome outcome;
     DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(row.value, outcome));
+    if (outcome.stream().empty()) return absl::OkStatus();  // a marker, which the target derives from the events
     DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(outcome.stream()));
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_outdated, IsOutdated(outcome, log));
     if (is_outdated) return absl::OkStatus();

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/check.h"
+#include "daybook/base/internal/violations.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
 
@@ -34,7 +35,7 @@ std::string RenderProblem(const Problem& problem) {
   if (!problem.instance.empty()) out["instance"] = Text(problem.instance);
   if (!problem.errors.empty()) {
     boost::json::array& errors = out["errors"].emplace_array();
-    for (const Violation& violation : problem.errors) {
+    for (const Violation& violation : daybook::internal::LimitViolations(problem.errors)) {
       errors.push_back(boost::json::object{
           {"pointer", Text(violation.pointer)}, {"code", Text(violation.code)}, {"detail", Text(violation.detail)}});
     }

@@ -47,6 +47,9 @@ class Responder {
   // It may not be built if the client has gone.
   void SendDeferred(DeferredResponse response);
 
+  // Whether the request is part of a batch whose response has reached 4 MiB. A body above 4 KiB is then omitted.
+  bool NeedsShortBody() const;
+
  private:
   std::shared_ptr<internal::Exchange> exchange_;
 };

@@ -79,6 +79,7 @@ struct CommandOutcome {
   std::uint32_t event_count = 0;
   std::optional<Reject> rejection;  // set iff kRejected
   bool duplicate = false;           // the id had been seen, and this is the stored outcome
+  bool expired = false;             // a duplicate from before the outcome retention; only kCommitted is remembered
   std::string sender = {};          // its actor, from Partition::FindOutcome; releases up to 0.4.0 stored none
 
   LogPlace place() const { return {partition, position}; }

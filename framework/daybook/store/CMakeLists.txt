@@ -3,7 +3,7 @@ daybook_module(store
   SOURCES event_store.cc key_value.cc internal/batch_checks.cc internal/data_layout.cc internal/durable_watermark.cc
           internal/split_streams.cc internal/batch_encoding.cc internal/commit_buffer.cc internal/register_file.cc
           internal/history.cc internal/history_file.cc internal/log_subscription.cc memory/memory_event_store.cc
-          memory/memory_key_value.cc
+          memory/memory_key_value.cc internal/outcome_marker.cc
   PUBLIC daybook::base
   PRIVATE absl::cleanup absl::flat_hash_map absl::synchronization)
 

@@ -239,7 +239,8 @@ class EventStore {
   // The stream's end; {0, 0} if it has no events.
   virtual absl::StatusOr<StreamHead> Head(const StreamId& stream) = 0;
 
-  // nullopt: unknown, or decided before `not_before` (older than the retention).
+  // nullopt: unknown, or decided before `not_before`. After the retention, a store may remove an outcome, unless its
+  // result is RESULT_COMMITTED. The row of such a command keeps it from being executed again.
   virtual absl::StatusOr<std::optional<OutcomeRow>> FindOutcome(CommandId id, Timestamp not_before) = 0;
 
   // The same for many commands, in the order of `ids`, and quicker than one after the other.

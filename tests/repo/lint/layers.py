@@ -80,6 +80,7 @@ SHARED_INTERNAL = {
     "daybook/base/internal/size_limit.h": {"capture", "runtime", "bus"},
     "daybook/base/internal/text_file.h": {"codec", "store", "cluster", "erasure", "auth", "topics", "tool", "app"},
     "daybook/base/internal/trace_context.h": {"process", "grpc", "http", "observe", "app", "subscriptions"},
+    "daybook/base/internal/violations.h": {"runtime", "http", "app"},
     "daybook/base/internal/wait.h": {
         "store", "runtime", "projection", "bus", "process", "cdc", "grpc", "forwarding", "cluster", "http", "observe",
         "app", "subscriptions", "erasure", "postgres", "topics", "capture", "tool",
@@ -157,6 +158,7 @@ SHARED_INTERNAL = {
         "capture", "tool",
     },
     "daybook/store/internal/history_file.h": {"app", "topics", "tool"},
+    "daybook/store/internal/outcome_marker.h": {"runtime", "cluster"},
     "daybook/store/internal/register_file.h": {"app", "console", "erasure", "tool"},
     "daybook/store/internal/split_streams.h": {"cluster", "app", "topics", "tool"},
     "daybook/store/rocks/internal/commit_tap.h": {"app", "tool"},
@@ -275,7 +277,8 @@ THIRD_PARTY = [
     (r"^simdjson", "simdjson", ["framework/daybook/cdc/", "bench/"]),
     (r"^prometheus/", "prometheus-cpp", ["framework/daybook/observe/"]),
     (r"^unicode/", "ICU",
-     ["framework/daybook/base/", "framework/daybook/http/", EXAMPLE + "read_models/", EXAMPLE + "api/"]),
+     ["framework/daybook/base/", "framework/daybook/http/", EXAMPLE + "read_models/", EXAMPLE + "api/",
+      "examples/transfers/"]),
     (
         r"^openssl/",
         "OpenSSL",

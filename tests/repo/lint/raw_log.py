@@ -16,7 +16,7 @@ CALLERS = {
     "app/internal/engine/ticker.cc": "ticks have no personal values",
     "app/internal/upgrade/placement_guard.cc": "it reads no payloads",
     "app/internal/upgrade/waiting_work.cc": "it reports only names and types",
-    "app/key_reuse.cc": "it only compares a command with its first use",
+    "app/internal/api/creation.cc": "it only compares a command with its first use",
     "app/internal/metrics/partition_metrics.cc": "it reads no events",
     "capture/internal/log_lineage.cc": "it only compares histories",
     "erasure/*": "it hides and removes the values",

@@ -96,7 +96,8 @@ void Execute(const SharedContext& context, const app::Caller& caller, Beneficiar
       PointIntoAccount(reply->outcome.rejection->violations);
     }
     const auto accepted = [&] {
-      return reply->visible ? Shown(context->service, caller, *reply, success, kind) : Accepted(*reply);
+      if (!reply->visible || responder.NeedsShortBody()) return Accepted(*reply);
+      return Shown(context->service, caller, *reply, success, kind);
     };
     SendAnswer(responder, path, app::Pipeline::ResponseTo(reply, accepted));
   };

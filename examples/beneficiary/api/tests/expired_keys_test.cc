@@ -1,7 +1,6 @@
-// After the outcome retention, an Idempotency-Key counts as new.
+// After the outcome retention, an Idempotency-Key is refused.
 #include <gtest/gtest.h>
 
-#include <set>
 #include <string>
 
 #include "beneficiary/api/tests/api_fixture.h"
@@ -33,32 +32,20 @@ class ExpiredKeysTest : public PastClock, public ApiTest {
   Reply Post(const std::string& path, const std::string& body) {
     return Write("POST", path, body, {{"Idempotency-Key", "row 7"}});
   }
-  // Creates something with one key in each of four weeks, and deletes the first during the second.
-  void ExpectNewResources(const std::string& collection, const std::string& body) {
-    std::set<std::string> paths;
-    std::string first;
-    for (int week = 0; week < 4; ++week) {
-      const Reply created = Post(collection, body);
-      ASSERT_EQ(created.status, 201) << created.body;
-      const std::string path(created.Header("Location"));
-      EXPECT_TRUE(paths.insert(path).second) << path;
-      EXPECT_EQ(Get(path).status, 200);
-      if (week == 0) first = path;
-      if (week == 1) {
-        EXPECT_EQ(Write("DELETE", first).status, 204);
-      }
-      EXPECT_EQ(Post(collection, body).Header("Location"), path);
-      if (week > 0) {
-        EXPECT_EQ(Write("DELETE", path).status, 204);
-      }
-      clock.Advance(absl::Hours(169));
-    }
+  void ExpectRefusedRetry(const std::string& collection, const std::string& body) {
+    const Reply created = Post(collection, body);
+    ASSERT_EQ(created.status, 201) << created.body;
+    EXPECT_EQ(Write("DELETE", std::string(created.Header("Location"))).status, 204);
+    clock.Advance(absl::Hours(169));
+    const Reply again = Post(collection, body);
+    EXPECT_EQ(again.status, 409);
+    EXPECT_NE(again.body.find("idempotency-key-expired"), std::string::npos) << again.body;
   }
 };
 
-TEST_F(ExpiredKeysTest, CreateAnotherBeneficiary) { ExpectNewResources(kCollection, kAcme); }
+TEST_F(ExpiredKeysTest, CreateNoSecondBeneficiary) { ExpectRefusedRetry(kCollection, kAcme); }
 
-TEST_F(ExpiredKeysTest, CreateAnotherBankAccount) { ExpectNewResources(Create() + "/bank-accounts", kAccount); }
+TEST_F(ExpiredKeysTest, CreateNoSecondBankAccount) { ExpectRefusedRetry(Create() + "/bank-accounts", kAccount); }
 
 // After a restore, the beneficiary can come back from BOS without the outcome of the command that created it.
 TEST_F(ExpiredKeysTest, ALostOutcomeIsNotAnExpiredOne) {
@@ -70,9 +57,9 @@ TEST_F(ExpiredKeysTest, ALostOutcomeIsNotAnExpiredOne) {
   const auto stored = engine_->executor<Beneficiary>().ExecuteAndWait(
       daybook::NameBasedUuid(kNamespace, id.ToString()).ToString(), other, {});
   ASSERT_TRUE(stored.ok() && stored->event_count == 1) << stored.status();
-  EXPECT_EQ(Post(kCollection, kAcme).status, 409);
-  clock.Advance(absl::Hours(169));
-  EXPECT_EQ(Post(kCollection, kAcme).status, 201);
+  const Reply refused = Post(kCollection, kAcme);
+  EXPECT_EQ(refused.status, 409);
+  EXPECT_EQ(refused.body.find("expired"), std::string::npos) << refused.body;
 }
 
 }  // namespace

@@ -171,6 +171,29 @@ TEST(BatchTest, WaitsForTheReadModelsAndShowsWhatItWrote) {
   EXPECT_EQ(reply.Header("Consistency-Token"), responses[2].at("headers").at("Consistency-Token").as_string());
 }
 
+TEST(BatchTest, ReturnsOperationsOnceItsRowsHaveFilledIt) {
+  BatchedService service;
+  const json::object large = {{"to", "Riga"}, {"tags", json::array{std::string(500'000, 'x')}}};
+  const json::array created =
+      service.Responses(json::array(1, Write("POST", "/clients/ACME/parcels", large, {{"Idempotency-Key", "1"}})),
+                        {{"Prefer", "wait=20"}});
+  const std::string path(created[0].at("headers").at("Location").as_string());
+  const json::array writes(100, Write("PATCH", path, {{"grams", 5}}, {{"If-Match", "*"}}));
+  const std::vector<std::int64_t> statuses = StatusesOf(service.Responses(writes, {{"Prefer", "wait=20"}}));
+  EXPECT_EQ(std::ranges::count(statuses, 200), 9);
+  EXPECT_EQ(std::ranges::count(statuses, 202), 91);
+}
+
+TEST(BatchTest, ListsALimitedNumberOfErrors) {
+  BatchedService service;
+  const auto errors = [&](std::size_t elements) {
+    return json::parse(service.SendBatch(json::array(elements, 1)).body).at("errors").as_array();
+  };
+  ASSERT_EQ(errors(1000).size(), 101U);
+  EXPECT_EQ(errors(1000).back().at("code"), "TOO_MANY_ERRORS");
+  EXPECT_EQ(errors(300'000).size(), 1U);
+}
+
 TEST(BatchTest, CountsAsItsWritesAgainstTheCallersLimit) {
   Settings settings;
   settings.edges.admission.requests_per_second_max = 0.001;

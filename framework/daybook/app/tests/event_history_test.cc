@@ -46,6 +46,25 @@ TEST_F(EventHistoryTest, PagesHaveTheEventsWithTheirMetadata) {
   EXPECT_THAT(Get("/openapi.json").body, HasSubstr(R"("enum":["access_test.v1.Opened",)"));
 }
 
+TEST_F(EventHistoryTest, AnEventFromAnotherSystemHasTwoTimes) {
+  const std::string source = "2012-03-01T12:00:00.000000Z";
+  Start(HistoryApp());
+  Open("a", "acme");
+  running_.reset();
+  {
+    const auto engine = HistoryApp().Open({.data_dir = settings_.data_dir}).value();
+    const runtime::CommandOptions options = {.source_time = ParseTimestamp(source).value()};
+    ASSERT_EQ(engine->executor<Account>().ExecuteAndWait("a", v1::Enable(), options)->event_count, 1U);
+  }
+  Start(HistoryApp());
+  const Reply page = Get("/accounts/a/history");
+  const std::vector<std::string> recorded = FieldOfItems(page, "recorded_time");
+  EXPECT_THAT(FieldOfItems(page, "time"), ElementsAre(recorded.at(0), source));
+  EXPECT_GT(recorded.at(1), recorded.at(0));
+  EXPECT_THAT(http::testing::Client(running_->admin_port()).Get("/state?stream=account/a&at=" + recorded.at(0))->body,
+              HasSubstr("ambiguous. Revision 2 happened at its source at 2012"));
+}
+
 TEST_F(EventHistoryTest, RolesAndOwnersApplyAndAnUnknownKeyIsNotFound) {
   Start(HistoryApp().History<Account>("/v2/accounts/{id}/history"));
   Open("a", "acme");

@@ -278,68 +278,25 @@ TEST_F(RoutesTest, NothingIsCreatedUnderAnAmbiguousKey) {
   EXPECT_EQ(Send("PUT", "/parcels/2026%2F7", As("*"), R"({"to":"Riga"})").status, 202) << "a key of one part";
 }
 
-TEST_F(RoutesTest, AnExpiredKeyCreatesANewResourceEachTime) {
-  std::set<std::string> paths;
-  for (const char* const to : {"Riga", "Riga", "Oslo", "Oslo"}) {
-    const std::string path = Create("row 7", to);
-    EXPECT_TRUE(paths.insert(path).second) << path;
-    EXPECT_THAT(Get(path).body, HasSubstr(to));
-    EXPECT_EQ(Create("row 7", to), path);
-    EXPECT_EQ(Post("row 7", "Bern").status, 422);
-    if (paths.size() == 2) {
-      EXPECT_EQ(Send("DELETE", path, As("*")).status, 202);
-    }
-    LetKeysExpire();
-  }
-}
-
-TEST_F(RoutesTest, ConcurrentRetriesOfAnExpiredKeyCreateOneResource) {
-  const std::string first = Create("k");
+TEST_F(RoutesTest, AnExpiredKeyIsRefusedAlsoInABatchAndOverGrpc) {
+  Create("k", "Oslo");
   LetKeysExpire();
-  std::vector<std::string> paths(8);
-  {
-    std::vector<std::jthread> callers;
-    for (std::string& path : paths) callers.emplace_back([&] { path = Create("k"); });
-  }
-  EXPECT_NE(paths[0], first);
-  EXPECT_THAT(paths, ::testing::Each(paths[0]));
-  EXPECT_EQ(List("/clients/ACME/parcels").ids.size(), 2U);
-}
-
-TEST_F(RoutesTest, AnExpiredKeyIsNewInABatchAndOverGrpc) {
-  const std::string first = Create("k");
-  LetKeysExpire();
+  const Position end = engine_->store().DurableWatermark();
+  const Reply again = Post("k", "Oslo");
+  EXPECT_EQ(again.status, 409);
+  EXPECT_THAT(again.body, HasSubstr("idempotency-key-expired"));
+  EXPECT_EQ(Post("k", "Bern").status, 422);
   const std::string one =
       R"({"method":"POST","path":"/clients/ACME/parcels","headers":{"Idempotency-Key":"k"},"body":{"to":"Oslo"}})";
-  const Reply batch = Send("POST", "/operations:batch", As("ACME", {{"Prefer", "wait=60"}}),
-                           absl::StrCat(R"({"requests":[)", one, ",", one, "]}"));
-  EXPECT_THAT(batch.body, Not(HasSubstr("Riga")));
+  EXPECT_THAT(Send("POST", "/operations:batch", As("ACME"), absl::StrCat(R"({"requests":[)", one, "]}")).body,
+              HasSubstr("idempotency-key-expired"));
   pb::Send send;
   send.set_client_id("ACME");
   send.set_to("Oslo");
-  const Headers metadata = As("ACME", {{"idempotency-key", "k"}, {"prefer", "wait=60"}});
   pb::Parcel parcel;
-  ASSERT_EQ(Call("SendParcel", send, parcel, metadata), ::grpc::StatusCode::OK);
-  EXPECT_THAT(batch.body, HasSubstr(parcel.id()));
-  LetKeysExpire();
-  ASSERT_EQ(Call("SendParcel", send, parcel, metadata), ::grpc::StatusCode::OK);
-  EXPECT_EQ(List("/clients/ACME/parcels").ids.size(), 3U);
-}
-
-TEST_F(RoutesTest, AnExpiredKeyIsNewAlthoughItsResourceHasMovedToAnotherClient) {
-  const std::string id = Create("k").substr(std::string("/parcels/").size());
-  Execute(id, pb::Discard());
-  Store("OTHER", id);
-  const auto post = [&] {
-    return Send("POST", "/clients/ACME/parcels", As("ACME", {{"Idempotency-Key", "k"}}), R"({"to":"Riga"})").status;
-  };
-  const Position before = engine_->store().DurableWatermark();
-  EXPECT_EQ(post(), 202);
-  EXPECT_EQ(engine_->store().DurableWatermark(), before) << "a retry creates nothing";
-  LetKeysExpire();
-  const Position expired = engine_->store().DurableWatermark();
-  EXPECT_EQ(post(), 202);
-  EXPECT_GT(engine_->store().DurableWatermark(), expired);
+  EXPECT_EQ(Call("SendParcel", send, parcel, As("ACME", {{"idempotency-key", "k"}})),
+            ::grpc::StatusCode::ALREADY_EXISTS);
+  EXPECT_EQ(engine_->store().DurableWatermark(), end);
 }
 
 TEST_F(RoutesTest, AValueThatMakesATagTooLongIsTheCallersMistake) {

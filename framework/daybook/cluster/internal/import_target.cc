@@ -10,8 +10,10 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/cluster/journal_record.h"
+#include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/core/stream_id.h"
+#include "daybook/store/internal/outcome_marker.h"
 
 namespace daybook::cluster::internal {
 namespace {
@@ -134,7 +136,22 @@ absl::Status ImportTarget::Add(const store::EventView& event, std::vector<std::s
   bytes_ += event.type.size() + event.envelope.size() + event.data.size() + kRowBytes;
   batch_.appends.back().events.push_back(
       {std::string(event.type), std::string(event.envelope), std::string(event.data), std::move(tags)});
+  if (event.index + 1 == event.count) AddMarker(event);
   return absl::OkStatus();
+}
+
+// The source's markers name no stream, so they cannot be placed. An outcome that has not expired replaces this one.
+void ImportTarget::AddMarker(const store::EventView& last) {
+  const absl::StatusOr<EventMetadata> metadata = codec::DecodeEnvelope(last.envelope);
+  if (!metadata.ok() || metadata->command_id == CommandId()) return;
+  v1::Outcome marker;
+  marker.set_result(v1::Outcome::RESULT_COMMITTED);
+  marker.set_revision(last.revision.value());
+  marker.set_position(passed_.value());
+  marker.set_event_count(last.count);
+  marker.set_fingerprint(std::string(store::internal::kMarkerFingerprintBytes, '\0'));
+  batch_.outcomes.push_back({metadata->command_id, metadata->recorded_at, codec::SerializeDeterministically(marker)});
+  bytes_ += kRowBytes;
 }
 
 absl::Status ImportTarget::Compare(const store::EventView& event, const std::vector<std::string>& tags) {
@@ -164,7 +181,8 @@ absl::Status ImportTarget::Add(CommandId id, v1::Outcome outcome) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<store::OutcomeRow> copied, copy_.FindOutcome(id, Timestamp()));
   if (copied && copied->value == row.value) return absl::OkStatus();
   // Different partitions may have used one id for different streams. There can be one now.
-  if (v1::Outcome other; copied && other.ParseFromString(copied->value) && other.stream() != outcome.stream()) {
+  if (v1::Outcome other;
+      copied && other.ParseFromString(copied->value) && !other.stream().empty() && other.stream() != outcome.stream()) {
     return absl::OkStatus();
   }
   if (options_.clock->Now().micros() - decided_at.micros() > absl::ToInt64Microseconds(options_.outcome_retention)) {

@@ -80,6 +80,7 @@ class ImportTarget {
   absl::Status BeginTerm(bus::Generation generation);
   absl::Status Explain(const absl::Status& written) const;
   absl::Status Compare(const store::EventView& event, const std::vector<std::string>& tags);
+  void AddMarker(const store::EventView& last);
   absl::StatusOr<bool> Has(const store::DeadlineRow& row);
   // Makes room for a row of `bytes` in the batch. In a check, the row is missing: `what` names it.
   absl::Status Need(std::size_t bytes, std::string_view what);

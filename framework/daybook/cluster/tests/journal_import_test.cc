@@ -205,6 +205,13 @@ TEST_P(JournalImportTest, InstancesContinueWhereTheSingleOneEnded) {
   ExpectTheSameFromTheJournal();
 }
 
+TEST_P(JournalImportTest, CommandsWithExpiredOutcomesAreNotExecutedAgain) {
+  ImportOptions options;
+  options.outcome_retention = absl::ZeroDuration();
+  ASSERT_EQ(Import(options).status(), absl::OkStatus());
+  ExpectTheSameFromTheJournal();
+}
+
 TEST_P(JournalImportTest, AnInterruptedImportContinuesWithItsCopiesOrWithEmptyOnes) {
   for (const std::uint64_t written : {Events() / 3, Events(), Events() + kAccounts}) {
     calls_left_ = Events() + 1 + written;  // the logs are read once before anything is written

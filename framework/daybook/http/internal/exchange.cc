@@ -211,7 +211,13 @@ void Exchange::OnPartWritten() {
 }
 
 void Exchange::Answer(Response response) {
-  if (answer_to) return AnswerDeferred([built = std::move(response)]() mutable { return std::move(built); });
+  if (answer_to) {
+    if (IsOuterResponseFull() && response.body().size() > kShortBodyBytesMax) {
+      std::string().swap(response.AddHeader("Body-Omitted", "true").mutable_body());
+    }
+    around->inner_response_bytes += response.body().size();
+    return AnswerDeferred([built = std::move(response)]() mutable { return std::move(built); });
+  }
   Connection* own = nullptr;
   {
     absl::MutexLock lock(&mu_);
@@ -294,6 +300,8 @@ void Responder::SendDeferred(DeferredResponse response) {
   DAYBOOK_CHECK(exchange_ != nullptr, "a request gets one response");
   std::exchange(exchange_, nullptr)->AnswerDeferred(std::move(response));
 }
+
+bool Responder::NeedsShortBody() const { return exchange_->IsOuterResponseFull(); }
 
 void Responder::Send(Problem problem) {
   DAYBOOK_CHECK(exchange_ != nullptr, "a request gets one response");

@@ -32,6 +32,10 @@ namespace daybook::http::internal {
 
 class Connection;
 
+// Once the responses inside a request have this size, further ones may have only short bodies.
+inline constexpr std::size_t kInnerResponsesBytesMax = 4 << 20;
+inline constexpr std::size_t kShortBodyBytesMax = 4 << 10;
+
 inline std::string_view ToStdView(boost::beast::string_view s) { return std::string_view(s.data(), s.size()); }
 
 // A Beast body in a std::string that grows with what has really arrived: a client that only announces a megabyte does
@@ -107,8 +111,14 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   // If this request came inside another one: that one, and what gets the answer instead of a connection.
   std::shared_ptr<const Exchange> around;
   absl::AnyInvocable<void(DeferredResponse)> answer_to;
-  const boost::json::value* parsed_body = nullptr;  // see Request
-  bool is_streamed = false;                         // set before the response is handed to the connection
+  mutable std::atomic<std::size_t> inner_response_bytes = 0;  // of the requests inside this one
+  const boost::json::value* parsed_body = nullptr;            // see Request
+  bool is_streamed = false;                                   // set before the response is handed to the connection
+
+  // Whether it is inside another request, whose response has reached its limit.
+  bool IsOuterResponseFull() const {
+    return around != nullptr && around->inner_response_bytes >= kInnerResponsesBytesMax;
+  }
 
   std::string_view target() const { return ToStdView(parser.get().target()); }
   // Every value of a header, in order. A request inside another one has the headers of that one too, but for those that

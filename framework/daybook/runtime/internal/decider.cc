@@ -8,6 +8,7 @@
 #include "daybook/base/check.h"
 #include "daybook/base/internal/prefetch.h"
 #include "daybook/base/internal/seeded_bugs.h"
+#include "daybook/base/internal/violations.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -112,8 +113,7 @@ void Decider::LookUp(absl::Span<const std::unique_ptr<Request>> requests) {
     if (request->options.id != CommandId()) looked_up_.push_back(request->options.id);
   }
   if (looked_up_.empty()) return;
-  absl::StatusOr<std::vector<std::optional<store::OutcomeRow>>> found =
-      store_.FindOutcomes(looked_up_, OutcomesKeptFrom());
+  absl::StatusOr<std::vector<std::optional<store::OutcomeRow>>> found = store_.FindOutcomes(looked_up_, Timestamp());
   if (!found.ok()) return;  // Decide asks again, and learns which one cannot be read
   stored_outcomes_ = *std::move(found);
   auto next = stored_outcomes_.cbegin();
@@ -277,10 +277,15 @@ absl::StatusOr<std::optional<CommandOutcome>> Decider::FindEarlier(const Request
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<store::OutcomeRow> row, FindStored(request));
   if (row.has_value() && !SeededBug("dedup_unchecked_in_store")) {
     DAYBOOK_ASSIGN_OR_RETURN(StoredOutcome stored, DecodeOutcome(id, options_.partition, row->value));
-    // An outcome that was rebuilt from topics has no fingerprint.
-    const bool rebuilt = stored.fingerprint == Fingerprint() && stored.outcome.stream == request.stream;
-    if (!rebuilt && !SameContent(stored.fingerprint, request.fingerprint)) return IdReused(id);
-    return std::move(stored.outcome);
+    CommandOutcome& outcome = stored.outcome;
+    outcome.expired = stored.is_marker || row->decided_at < OutcomesKeptFrom();
+    if (!outcome.expired ||
+        (outcome.result == CommandOutcome::Result::kCommitted && !SeededBug("expired_outcomes_forgotten"))) {
+      if (!stored.Matches(request.stream, request.fingerprint) && !SeededBug("fingerprint_unchecked"))
+        return IdReused(id);
+      if (stored.is_marker) outcome.stream = request.stream;
+      return std::move(outcome);
+    }
   }
   const std::optional<Timestamp> made_at = TimeOfUuid(id.uuid());
   if (made_at.has_value() && *made_at < OutcomesKeptFrom() && !SeededBug("expired_ids_accepted")) {
@@ -294,7 +299,7 @@ absl::StatusOr<std::optional<CommandOutcome>> Decider::FindEarlier(const Request
 
 absl::StatusOr<std::optional<store::OutcomeRow>> Decider::FindStored(const Request& request) const {
   if (request.stored_outcome != nullptr) return *request.stored_outcome;
-  return store_.FindOutcome(request.options.id, OutcomesKeptFrom());
+  return store_.FindOutcome(request.options.id, Timestamp());
 }
 
 Timestamp Decider::OutcomesKeptFrom() const { return FromAbslTime(ToAbslTime(now_) - options_.outcome_retention); }
@@ -350,6 +355,7 @@ CommandOutcome Decider::Stage(Request& request, CachedState& state, Decided deci
     case Decided::Kind::kRejected:
       outcome.result = CommandOutcome::Result::kRejected;
       outcome.rejection = std::move(decided.rejection);
+      outcome.rejection->violations = daybook::internal::LimitViolations(outcome.rejection->violations);
       if (SeededBug("position_taken_before_commit")) log_end_ = log_end_.Next();
       break;
   }

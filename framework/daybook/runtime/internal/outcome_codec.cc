@@ -10,6 +10,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/store/internal/outcome_marker.h"
 #include "daybook/v1/outcome.pb.h"
 
 namespace daybook::runtime::internal {
@@ -101,6 +102,14 @@ void EncodeOutcome(const CommandOutcome& outcome, const Fingerprint& fingerprint
               {reinterpret_cast<const char*>(fingerprint.data()), fingerprint.size()});
   AppendNumber(out, Wire::kDecidedAtUsFieldNumber, static_cast<std::uint64_t>(decided_at.micros()));
   if (!sender.empty()) AppendBytes(out, Wire::kSenderFieldNumber, sender);
+  AppendNumber(out, Wire::kExpiredFieldNumber, outcome.expired ? 1 : 0);
+}
+
+bool StoredOutcome::Matches(const StreamId& stream, const Fingerprint& other) const {
+  // An outcome that was rebuilt from events has no fingerprint.
+  if (fingerprint == Fingerprint() && (is_marker || outcome.stream == stream)) return true;
+  const std::size_t size = is_marker ? store::internal::kMarkerFingerprintBytes : fingerprint.size();
+  return std::equal(fingerprint.begin(), fingerprint.begin() + size, other.begin());
 }
 
 absl::StatusOr<StoredOutcome> DecodeOutcome(CommandId id, PartitionId partition, std::string_view bytes) {
@@ -111,10 +120,12 @@ absl::StatusOr<StoredOutcome> DecodeOutcome(CommandId id, PartitionId partition,
   if (absl::Status parsed = codec::ParseStrictly(bytes, wire); !parsed.ok()) return damaged(ToStd(parsed.message()));
   const std::optional<Result> result = FromWire(wire.result());
   if (!result.has_value()) return damaged("the result is unknown");
-  std::optional<StreamId> stream = StreamId::Parse(wire.stream());
-  if (!stream.has_value()) return damaged("the stream is not valid");
   StoredOutcome stored;
-  if (wire.fingerprint().size() != stored.fingerprint.size()) return damaged("the fingerprint has another size");
+  stored.is_marker = *result == Result::kCommitted && wire.stream().empty();
+  std::optional<StreamId> stream = stored.is_marker ? StreamId() : StreamId::Parse(wire.stream());
+  if (!stream.has_value()) return damaged("the stream is not valid");
+  const std::size_t size = stored.is_marker ? store::internal::kMarkerFingerprintBytes : stored.fingerprint.size();
+  if (wire.fingerprint().size() != size) return damaged("the fingerprint has another size");
   if ((*result == Result::kRejected) != wire.has_rejection())
     return damaged("result and rejection contradict each other");
   std::copy(wire.fingerprint().begin(), wire.fingerprint().end(), stored.fingerprint.begin());
@@ -129,6 +140,7 @@ absl::StatusOr<StoredOutcome> DecodeOutcome(CommandId id, PartitionId partition,
   outcome.event_count = wire.event_count();
   if (wire.has_rejection()) outcome.rejection = FromWire(wire.rejection());
   outcome.duplicate = true;
+  outcome.expired = wire.expired();
   outcome.sender = wire.sender();
   return stored;
 }

@@ -20,6 +20,11 @@ struct StoredOutcome {
   CommandOutcome outcome;
   Fingerprint fingerprint = {};
   Timestamp decided_at;
+  // Only the result, revision, position, event count and the fingerprint's start are known (outcome_marker.h).
+  bool is_marker = false;
+
+  // Returns whether it can be the outcome of a command with this stream and fingerprint.
+  bool Matches(const StreamId& stream, const Fingerprint& other) const;
 };
 
 // kDataLoss, naming the command id, if the bytes are no outcome.

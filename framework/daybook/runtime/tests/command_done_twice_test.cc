@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/seeded_bug.h"
@@ -98,13 +99,23 @@ class CommandDoneTwiceTest : public RuntimeTest {
     return Balance("1") == 6 ? "" : "the balance is wrong";
   }
 
-  // An old id that carries its time, and whose outcome is gone: doing it again could be doing it twice.
+  // An old id that carries its time, and has no outcome: it may have been executed.
   std::string ExpiredVersion7Id() {
-    EXPECT_TRUE(Do("1", Deposit(5), {.id = IdOf(7)}).ok());
     clock_.Advance(absl::Hours(168) + absl::Seconds(1));
     const Outcome again = Do("1", Deposit(5), {.id = IdOf(7)});
     if (ReasonOf(again.status()) != "COMMAND_ID_EXPIRED") return again.status().ToString();
-    return Balance("1") == 5 ? "" : "it was done a second time";
+    return Balance("1") == 0 ? "" : "it was executed";
+  }
+
+  std::string AfterTheRetention() {
+    const CommandId id(NameBasedUuid(Uuid(), "payroll"));
+    const Outcome first = Do("1", Deposit(5), {.id = id});
+    clock_.Advance(absl::Hours(24 * 400));
+    const Outcome again = Do("1", Deposit(5), {.id = id});
+    if (Balance("1") != 5) return "it was done a second time";
+    EXPECT_TRUE(again->expired);
+    EXPECT_EQ(again->position, first->position);
+    return ReasonOf(Do("1", Deposit(6), {.id = id}).status()) == "COMMAND_ID_REUSED" ? "" : "other content passes";
   }
 };
 
@@ -138,6 +149,15 @@ TEST_F(CommandDoneTwiceTest, AnExpiredVersion7IdIsRefused) { EXPECT_EQ(ExpiredVe
 TEST_F(CommandDoneTwiceTest, GoesRedWhenExpiredIdsAreAccepted) {
   const testing::SeededBug bug("expired_ids_accepted");
   EXPECT_NE(ExpiredVersion7Id(), "");
+}
+
+TEST_F(CommandDoneTwiceTest, ACommandThatWroteEventsIsRememberedAfterTheRetention) {
+  EXPECT_EQ(AfterTheRetention(), "") << NotOnce();
+}
+
+TEST_F(CommandDoneTwiceTest, GoesRedWhenExpiredOutcomesAreForgotten) {
+  const testing::SeededBug bug("expired_outcomes_forgotten");
+  EXPECT_THAT(AfterTheRetention(), HasSubstr("done a second time"));
 }
 
 TEST_F(CommandDoneTwiceTest, DuplicateOfAStoredCommandGetsItsOutcome) {

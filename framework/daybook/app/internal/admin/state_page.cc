@@ -82,6 +82,13 @@ void AppendState(const internal::StateFold& fold, const internal::Message& state
       "}");
 }
 
+absl::Status AmbiguousTime(const store::EventView& event, const EventMetadata& metadata) {
+  return absl::InvalidArgumentError(absl::StrCat("The state at that time is ambiguous. Revision ",
+                                                 event.revision.value(), " happened at its source at ",
+                                                 FormatTimestamp(*metadata.source_time), ", but was recorded here at ",
+                                                 FormatTimestamp(metadata.recorded_at), ". Give a revision instead."));
+}
+
 using AddEvent = absl::FunctionRef<absl::Status(const store::EventView&, internal::Message& state)>;
 
 // `events` are those of the stream, from the first one on.
@@ -97,7 +104,10 @@ absl::StatusOr<std::string> StateJson(const Wanted& wanted, const internal::Stat
     if (!more) break;
     const store::EventView& event = events.event();
     DAYBOOK_ASSIGN_OR_RETURN(EventMetadata metadata, codec::DecodeEnvelope(event.envelope));
-    if (wanted.time && metadata.recorded_at > *wanted.time) break;
+    if (wanted.time && metadata.recorded_at > *wanted.time) {
+      if (metadata.source_time && *metadata.source_time <= *wanted.time) return AmbiguousTime(event, metadata);
+      break;
+    }
     DAYBOOK_RETURN_IF_ERROR(Annotate(add(event, *state), absl::StrCat(stream, " revision ", event.revision.value())));
     last = std::move(metadata);
     revision = event.revision;

@@ -71,7 +71,8 @@ absl::Status AddItems(const HistoryRoute& route, const store::EventView& stored,
   DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata metadata, codec::DecodeEnvelope(stored.envelope));
   DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::unique_ptr<Message>> events, route.decode(stored.type, stored.data));
   for (std::unique_ptr<Message>& event : events) {
-    page.items.push_back({stored.revision, metadata.recorded_at, metadata.actor, std::move(event)});
+    page.items.push_back({stored.revision, metadata.source_time.value_or(metadata.recorded_at), metadata.recorded_at,
+                          metadata.actor, std::move(event)});
   }
   return absl::OkStatus();
 }

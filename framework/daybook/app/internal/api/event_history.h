@@ -19,7 +19,8 @@ namespace daybook::app::internal {
 
 struct HistoryItem {
   Revision revision;
-  Timestamp time;
+  Timestamp time;  // as in a CloudEvent: the source's time, or else recorded_time
+  Timestamp recorded_time;
   std::string caller;
   std::unique_ptr<Message> event;
 };

@@ -22,6 +22,8 @@ std::string SerializeHistory(const HistoryPage& page) {
     v1::HistoryItem& out = *response.add_items();
     out.set_revision(item.revision.value());
     *out.mutable_time() = google::protobuf::util::TimeUtil::MicrosecondsToTimestamp(item.time.micros());
+    *out.mutable_recorded_time() =
+        google::protobuf::util::TimeUtil::MicrosecondsToTimestamp(item.recorded_time.micros());
     out.set_caller(item.caller);
     out.mutable_event()->PackFrom(*item.event);
   }

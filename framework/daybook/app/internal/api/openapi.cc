@@ -333,6 +333,7 @@ json::object DescribeHistory(const HistoryRoute& route, const Engine& engine, Sc
   }
   json::object properties = {{"revision", json::object{{"type", "integer"}}},
                              {"time", json::object{{"type", "string"}, {"format", "date-time"}}},
+                             {"recorded_time", json::object{{"type", "string"}, {"format", "date-time"}}},
                              {"caller", json::object{{"type", "string"}}},
                              {"type", json::object{{"type", "string"}, {"enum", std::move(names)}}},
                              {"event", json::object{{"anyOf", std::move(events)}}}};

@@ -142,7 +142,8 @@ void HandleWrite(const SharedApi& api, const CommandRoute& route, const Caller& 
   auto respond = [api = api, &route, reader = std::move(reader), request = std::move(request),
                   responder = std::move(responder)](absl::StatusOr<WriteResult>&& reply) mutable {
     if (!reply.ok()) return SendAnswer(responder, request.path(), ProblemOfStatus(reply.status()));
-    if (!reply->visible) return responder.SendDeferred(DeferOperation(std::move(api), std::move(reply)));
+    if (!reply->visible || responder.NeedsShortBody())
+      return responder.SendDeferred(DeferOperation(std::move(api), std::move(reply)));
     SendAnswer(responder, request.path(), AnswerOfVisible(*api, route, *reader, request, reply));
   };
   ExecuteWrite(api->pipeline, caller, std::move(write), std::move(respond));
@@ -195,7 +196,7 @@ class JsonPage final : public PageItems {
 
   void Add(const HistoryItem& item) {
     absl::StrAppend(&NextItem(), R"({"revision":)", item.revision.value(), R"(,"time":")", FormatTimestamp(item.time),
-                    R"(","caller":)");
+                    R"(","recorded_time":")", FormatTimestamp(item.recorded_time), R"(","caller":)");
     AppendJsonString(item.caller, json_);
     absl::StrAppend(&json_, R"(,"type":")", item.event->GetTypeName(), R"(","event":)");
     AppendJson(*item.event, json_);

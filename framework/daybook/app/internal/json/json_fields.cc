@@ -4,13 +4,17 @@
 #include <boost/json/value.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/violations.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::app {
 
 namespace json = boost::json;
+using daybook::internal::AddViolation;
 
 namespace {
+
+constexpr std::size_t kArrayElementsMax = 10'000;
 
 std::string_view KindName(const json::value& value) {
   switch (value.kind()) {
@@ -53,13 +57,13 @@ std::string PointerStep(std::string_view name) {
 
 Fields::Fields(const json::value& value, std::string pointer, std::vector<Violation>& malformed)
     : object_(value.if_object()), pointer_(std::move(pointer)), malformed_(malformed) {
-  if (object_ == nullptr) malformed_.push_back({pointer_, "WRONG_TYPE", Expected("an object", value)});
+  if (object_ == nullptr) AddViolation(malformed_, pointer_, "WRONG_TYPE", Expected("an object", value));
 }
 
 std::string Fields::PointerTo(std::string_view name) const { return pointer_ + PointerStep(name); }
 
 void Fields::Malformed(std::string_view name, std::string_view code, std::string_view detail) {
-  malformed_.push_back({PointerTo(name), std::string(code), std::string(detail)});
+  AddViolation(malformed_, PointerTo(name), code, detail);
 }
 
 const json::value* Fields::Find(std::string_view name) const {
@@ -108,7 +112,7 @@ std::optional<std::vector<std::string>> Fields::Texts(std::string_view name) {
     if (const json::string* text = value->if_string()) {
       out.push_back(ToString(*text));
     } else {
-      malformed_.push_back({pointer, "WRONG_TYPE", Expected("a string", *value)});
+      AddViolation(malformed_, pointer, "WRONG_TYPE", Expected("a string", *value));
     }
   }
   return out;
@@ -129,6 +133,10 @@ std::vector<std::pair<const json::value*, std::string>> Fields::Elements(std::st
   const json::array* array = value->if_array();
   if (array == nullptr) {
     Malformed(name, "WRONG_TYPE", Expected("an array", *value));
+    return out;
+  }
+  if (array->size() > kArrayElementsMax) {
+    Malformed(name, "TOO_MANY", absl::StrCat("The array is too long: it has ", array->size(), " elements."));
     return out;
   }
   const std::string prefix = PointerTo(name) + "/";

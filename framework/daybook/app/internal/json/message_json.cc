@@ -33,6 +33,7 @@
 #include "daybook/app/internal/json/json_time.h"
 #include "daybook/app/json_fields.h"
 #include "daybook/app/json_text.h"
+#include "daybook/base/internal/violations.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::app {
@@ -132,18 +133,13 @@ class ReadTrail {
     return absl::MakeCleanup([this, size] { pointer_.resize(size); });
   }
 
-  void Report(const char* code, std::string detail) {
-    if (reported_bytes_ >= kReportedBytesMax) return;
-    reported_bytes_ += pointer_.size() + detail.size();
-    malformed_.push_back({pointer_, code, std::move(detail)});
+  void Report(const char* code, const std::string& detail) {
+    daybook::internal::AddViolation(malformed_, pointer_, code, detail);
   }
 
  private:
-  static constexpr std::size_t kReportedBytesMax = 64 << 10;
-
   std::string pointer_;
   std::vector<Violation>& malformed_;
-  std::size_t reported_bytes_ = 0;
 };
 
 // Reads the members of one JSON object into one message.

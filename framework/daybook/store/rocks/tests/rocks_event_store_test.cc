@@ -329,6 +329,20 @@ TEST_F(RocksEventStoreTest, ExpiredOutcomesAreRemovedByTheInjectedClock) {
   EXPECT_TRUE(store_->FindOutcome(id(2), Timestamp())->has_value());
 }
 
+TEST_F(RocksEventStoreTest, AnExpiredOutcomeWithEventsBecomesAMarker) {
+  ASSERT_TRUE(Open().ok());
+  const CommandId id(Uuid({1}));
+  Batch batch;
+  // Committed; stream, revision, position, event count, fingerprint, time and sender.
+  batch.outcomes = {{id, clock_.Now(), "\x08\x01\x12\x03x/y\x18\x02\x20\x09\x28\x01\x3a\x06uvwxyz\x40\x07\x4a\x02me"}};
+  ASSERT_TRUE(store_->Append(batch).ok());
+  for (int compaction = 0; compaction < 2; ++compaction) {
+    clock_.Advance(absl::Hours(2));
+    ASSERT_TRUE(store_->CompactAll().ok());
+    EXPECT_EQ(store_->FindOutcome(id, Timestamp())->value().value, "\x08\x01\x18\x02\x20\x09\x28\x01\x3a\x04uvwx");
+  }
+}
+
 TEST_F(RocksEventStoreTest, SnapshotsMayBeWrittenFromAnotherThreadWhileItAppends) {
   ASSERT_TRUE(Open().ok());
   Append(kA, 1);

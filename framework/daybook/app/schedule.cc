@@ -67,6 +67,12 @@ absl::Time Schedule::LastUpTo(absl::Time time) const {
   return DueOn(day);
 }
 
+std::optional<absl::CivilDay> Schedule::DateOf(absl::Time time) const {
+  if (!zone_) return std::nullopt;
+  const absl::CivilDay day = absl::ToCivilDay(time, *zone_);
+  return DueOn(day - 1) == time ? day - 1 : day;  // a skipped time can be due after midnight
+}
+
 absl::Time Schedule::FirstAfter(absl::Time time) const {
   const absl::Time last = LastUpTo(time);
   if (!zone_) return last + period_;

@@ -36,6 +36,8 @@ class Schedule {
   // `time` is finite.
   absl::Time FirstAfter(absl::Time time) const;
   absl::Time LastUpTo(absl::Time time) const;
+  // Returns the local date to which a tick at `time` belongs, or nullopt if the schedule is not daily.
+  std::optional<absl::CivilDay> DateOf(absl::Time time) const;
 
  private:
   friend Schedule Daily(std::string_view time, std::string_view zone);

@@ -18,11 +18,13 @@ Decision<Ticks::Event> Ticks::Decide(const State& state, const v1::Tick& command
     started.set_started_us(last_us);
     events.emplace_back(std::move(started));
   }
-  for (const std::int64_t due_us : command.due_us()) {
+  for (int i = 0; i < command.due_us_size(); ++i) {
+    const std::int64_t due_us = command.due_us(i);
     if (due_us <= last_us) continue;
     v1::TimePassed passed;
     passed.set_name(name);
     passed.set_due_us(due_us);
+    if (i < command.dates_size()) passed.set_date(command.dates(i));
     passed.set_previous_us(std::exchange(last_us, due_us));
     events.emplace_back(std::move(passed));
   }

@@ -87,7 +87,7 @@ struct LastTicks {
 
   static void On(const Recorded<daybook::v1::ScheduleStarted>&, daybook::ViewWriter&) {}
   static void On(const Recorded<daybook::v1::TimePassed>& tick, daybook::ViewWriter& out) {
-    out.Put(tick.event.name(), tick.event.SerializeAsString());
+    out.Put(tick.event.name(), tick.event);
   }
 };
 // [projection]
@@ -236,6 +236,20 @@ TEST_F(TicksTest, AChangedScheduleContinuesAfterItsLastTick) {
   EXPECT_THAT(AwaitTicks("a", 1), ElementsAre("02:00"));
   ASSERT_EQ(Start(Books().Every("a", hours(1)), absl::Hours(1)), "");
   EXPECT_THAT(AwaitTicks("a", 3), ElementsAre("02:00", "03:00", "04:00"));
+}
+
+TEST_F(TicksTest, EachDateTicksOnceAlthoughTheTimeOrZoneChanges) {
+  ASSERT_EQ(Start(Books().Every("a", Daily("01:00", "UTC"))), "");
+  clock_.Advance(absl::Hours(1));
+  AwaitTicks("a", 1);
+  ASSERT_EQ(Start(Books().Every("a", Daily("18:00", "UTC")), absl::Hours(41)), "");  // until January 2, 18:02
+  EXPECT_THAT(AwaitTicks("a", 2), ElementsAre("01:00", "18:00"));
+  // In Tokyo, the last tick was on January 3 already.
+  ASSERT_EQ(Start(Books().Every("a", Daily("10:00", "Asia/Tokyo")), absl::Hours(7)), "");
+  EXPECT_THAT(AwaitTicks("a", 3), ElementsAre("01:00", "18:00", "01:00"));
+  // In New York, the last tick was still on January 2.
+  ASSERT_EQ(Start(Books().Every("a", Daily("10:00", "America/New_York")), absl::Hours(38)), "");
+  EXPECT_THAT(AwaitTicks("a", 4), ElementsAre("01:00", "18:00", "01:00", "15:00"));
 }
 
 TEST_F(TicksTest, TheAggregateMustStayWhenTheLastScheduleIsRemoved) {

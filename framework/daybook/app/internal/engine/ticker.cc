@@ -22,14 +22,14 @@ Ticker::Ticker(NamedSchedule declared, Engine& engine)
       engine_(engine),
       stream_(Ticks::kCategory, declared_.name),
       started_(Now()),
-      last_(started_) {}
+      last_(EndAfter(started_, std::nullopt)) {}
 
 void Ticker::Poll() {
   const absl::Status advanced = Advance();
   if (advanced.ok()) return;
   const absl::MutexLock lock(&mu_);
   error_ = advanced;
-  last_ = last_.value_or(started_);
+  last_ = last_.value_or(EndAfter(started_, std::nullopt));
 }
 
 absl::Status Ticker::Advance() {
@@ -43,12 +43,13 @@ absl::Status Ticker::Advance() {
   }
   const bool may_send = leads && !is_sending_;  // before the read, which then includes the previous command
   DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, partition.store().Head(stream_));
-  DAYBOOK_ASSIGN_OR_RETURN(const absl::Time last, TimeAt(partition.store(), head.revision));
+  DAYBOOK_ASSIGN_OR_RETURN(const End last, EndAt(partition.store(), head.revision));
   {
     const absl::MutexLock lock(&mu_);
-    if (std::exchange(last_, last) != last) error_ = absl::OkStatus();
+    if (!last_ || last_->time != last.time) error_ = absl::OkStatus();
+    last_ = last;
   }
-  if (may_send) Send(head.revision, last);
+  if (may_send) Send(head.revision, last.next_due);
   if (leads) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(engine_.CommandsReadiness());
   const std::string leader = EngineCore::Of(engine_).LeaderOf(number);
@@ -58,28 +59,40 @@ absl::Status Ticker::Advance() {
 }
 
 // Executor::Load would replay the stream since its last snapshot.
-absl::StatusOr<absl::Time> Ticker::TimeAt(store::EventStore& log, Revision revision) const {
-  if (revision == Revision()) return started_;
+absl::StatusOr<Ticker::End> Ticker::EndAt(store::EventStore& log, Revision revision) const {
+  if (revision == Revision()) return EndAfter(started_, std::nullopt);
   const auto cursor = log.ReadStream(stream_, revision, store::Direction::kForwards);
   DAYBOOK_ASSIGN_OR_RETURN(const bool found, cursor->Next());
   if (!found) return absl::UnavailableError("this replica lacks the last tick");
   DAYBOOK_ASSIGN_OR_RETURN(const Ticks::Event event,
                            engine_.executor<Ticks>().codec().Decode(cursor->event().type, cursor->event().data));
-  Ticks::State state;
-  std::visit([&](const auto& message) { Ticks::Evolve(state, message); }, event);
-  return absl::FromUnixMicros(state.last_us());
+  const auto* const tick = std::get_if<v1::TimePassed>(&event);
+  if (tick == nullptr)
+    return EndAfter(absl::FromUnixMicros(std::get<v1::ScheduleStarted>(event).started_us()), std::nullopt);
+  const absl::Time due = absl::FromUnixMicros(tick->due_us());
+  absl::CivilDay date;
+  return EndAfter(due, absl::ParseCivilTime(tick->date(), &date) ? date : declared_.schedule.DateOf(due));
 }
 
-void Ticker::Send(Revision revision, absl::Time last) {
+// A date that has `ticked` gets no second tick from a schedule whose time or zone has changed.
+Ticker::End Ticker::EndAfter(absl::Time time, std::optional<absl::CivilDay> ticked) const {
+  const Schedule& schedule = declared_.schedule;
+  absl::Time due = schedule.FirstAfter(time);
+  while (ticked && schedule.DateOf(due).value_or(*ticked + 1) <= *ticked) due = schedule.FirstAfter(due);
+  return {time, due};
+}
+
+void Ticker::Send(Revision revision, absl::Time next_due) {
   const Schedule& schedule = declared_.schedule;
   const absl::Time latest = schedule.LastUpTo(Now());
   const bool is_new = revision == Revision();
-  if (latest <= last && !is_new) return;
+  if (latest < next_due && !is_new) return;
   v1::Tick tick;
   tick.set_started_us(absl::ToUnixMicros(started_));
-  for (absl::Time due = declared_.missed == Missed::kLatest ? latest : schedule.FirstAfter(last);
+  for (absl::Time due = declared_.missed == Missed::kLatest ? latest : next_due;
        due <= latest && tick.due_us_size() < kTicksPerCommandMax; due = schedule.FirstAfter(due)) {
     tick.add_due_us(absl::ToUnixMicros(due));
+    if (const auto date = schedule.DateOf(due)) tick.add_dates(absl::FormatCivilTime(*date));
   }
   runtime::CommandOptions options;
   options.expected = is_new ? store::ExpectedRevision::NoStream() : store::ExpectedRevision::Exactly(revision);
@@ -95,7 +108,7 @@ void Ticker::Send(Revision revision, absl::Time last) {
 absl::Duration Ticker::Lag() const {
   const absl::Time now = Now();
   const absl::MutexLock lock(&mu_);
-  return std::max(now - declared_.schedule.FirstAfter(last_.value_or(now)), absl::ZeroDuration());
+  return last_ ? std::max(now - last_->next_due, absl::ZeroDuration()) : absl::ZeroDuration();
 }
 
 std::string Ticker::Problem() const {
@@ -103,8 +116,8 @@ std::string Ticker::Problem() const {
   const absl::Time now = Now();
   const absl::MutexLock lock(&mu_);
   if (is_late) return absl::StrCat("ticks are overdue: ", error_.ok() ? "they are being stored" : error_.message());
-  if (last_.value_or(now) - now <= kScheduleStalledAfter) return "";
-  return absl::StrCat("no tick follows until the wall clock passes ", FormatTimestamp(FromAbslTime(*last_)),
+  if (!last_ || last_->time - now <= kScheduleStalledAfter) return "";
+  return absl::StrCat("no tick follows until the wall clock passes ", FormatTimestamp(FromAbslTime(last_->time)),
                       ", which the schedule has already reached. Correct the clock. If it is right, wait, or rename "
                       "the schedule to start again");
 }

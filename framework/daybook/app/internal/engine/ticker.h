@@ -38,10 +38,17 @@ class Ticker {
   std::string Problem() const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
+  // Where the stream ends.
+  struct End {
+    absl::Time time;  // in its last event
+    absl::Time next_due;
+  };
+
   absl::Time Now() const { return ToAbslTime(engine_.partition().options().clock->Now()); }
   absl::Status Advance() ABSL_LOCKS_EXCLUDED(mu_);
-  absl::StatusOr<absl::Time> TimeAt(store::EventStore& log, Revision revision) const;
-  void Send(Revision revision, absl::Time last) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::StatusOr<End> EndAt(store::EventStore& log, Revision revision) const;
+  End EndAfter(absl::Time time, std::optional<absl::CivilDay> ticked) const;
+  void Send(Revision revision, absl::Time next_due) ABSL_LOCKS_EXCLUDED(mu_);
 
   const NamedSchedule declared_;
   Engine& engine_;
@@ -51,8 +58,8 @@ class Ticker {
   std::atomic<bool> is_sending_ = false;
 
   mutable absl::Mutex mu_;
-  std::optional<absl::Time> last_ ABSL_GUARDED_BY(mu_);  // of the last event; nullopt while it is not watched here
-  absl::Status error_ ABSL_GUARDED_BY(mu_);              // the last one since the stream has advanced
+  std::optional<End> last_ ABSL_GUARDED_BY(mu_);  // nullopt while it is not watched here
+  absl::Status error_ ABSL_GUARDED_BY(mu_);       // the last one since the stream has advanced
 };
 
 }  // namespace daybook::app::internal

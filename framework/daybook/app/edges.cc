@@ -6,6 +6,7 @@
 
 #include "daybook/app/answer_metrics.h"
 #include "daybook/app/internal/api/authentication.h"
+#include "daybook/app/internal/startup/core_count.h"
 #include "daybook/app/internal/startup/listeners.h"
 #include "daybook/app/ports.h"
 #include "daybook/base/status.h"
@@ -38,6 +39,7 @@ absl::StatusOr<const Edges*> Edges::Serve(const EdgeSettings& settings, http::Ro
   rpc::ServerOptions grpc;
   grpc.address = settings.grpc_address;
   grpc.tls = settings.tls;
+  grpc.io_threads = std::max(internal::AutomaticHttpThreads(), 2);
   grpc.ready = [&host] { return IsReadyForCallers(host.health()); };
   grpc.on_answered = GrpcMetrics(host.metrics());
   DAYBOOK_ASSIGN_OR_RETURN(edges.grpc_, rpc::Server::Start(grpc, std::move(services)));

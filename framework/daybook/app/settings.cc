@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/config.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/partition_set.h"
@@ -59,6 +60,16 @@ absl::StatusOr<std::size_t> BytesOfSetting(const absl::Flag<int>& flag, const ch
       absl::StrCat("--", name, " is ", mib, ": set it to a size in MiB from ", mib_min, " to ", kMibMax));
 }
 
+// A size that differs from the default is the operator's choice, and stays.
+void FitDefaultCaches(Settings& settings) {
+  const Settings defaults;
+  for (const auto cache : {&Settings::state_cache_bytes_max, &Settings::stream_directory_bytes_max,
+                           &Settings::read_model_cache_bytes_max}) {
+    if (settings.*cache == defaults.*cache)
+      settings.*cache = daybook::internal::Budget::OfProcess().FitCache(defaults.*cache);
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<Settings> ReadSettings(const std::string& service) {
@@ -90,6 +101,7 @@ absl::StatusOr<Settings> ReadSettings(const std::string& service) {
   DAYBOOK_ASSIGN_OR_RETURN(settings.spill_bytes_max, BytesOfSetting(FLAGS_spill_file_mib, "spill_file_mib", 0));
   DAYBOOK_ASSIGN_OR_RETURN(settings.read_model_cache_bytes_max,
                            BytesOfSetting(FLAGS_read_model_cache_mib, "read_model_cache_mib", 1));
+  FitDefaultCaches(settings);
   settings.verify = FlagValue(FLAGS_verify);
   settings.print_access = FlagValue(FLAGS_print_access);
   settings.plan_upgrade = FlagValue(FLAGS_plan_upgrade);

@@ -6,6 +6,7 @@ daybook_module(base
           rate_limiter.cc reason.cc secret_file.cc seeded_bugs.cc shape.cc status.cc strings.cc tls.cc trace.cc
           url.cc uuid_source.cc internal/periodic_task.cc internal/seal.cc internal/trace_context.cc
           embedding.cc proxy_flag.cc internal/certificates.cc internal/credential_status.cc internal/renewed_tls.cc
+          internal/budget.cc internal/process_limits.cc
           internal/json_doubles.cc internal/parse_retention.cc internal/violations.cc peer_secret.cc
   HOT hash.cc
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
@@ -51,6 +52,7 @@ if(DAYBOOK_BUILD_TESTS)
             tests/quick_mutexes_test.cc tests/rate_limiter_test.cc tests/reason_test.cc tests/shape_test.cc
             tests/strings_test.cc tests/text_files_test.cc tests/tls_test.cc tests/trace_test.cc
             tests/tsan_signals_test.cc tests/url_test.cc tests/uuid_source_test.cc tests/periodic_task_test.cc
+            tests/budget_test.cc
     DEPS daybook::base daybook::testing absl::flags_reflection Boost::json)
   target_compile_definitions(base_test PRIVATE $<$<CONFIG:Debug>:DAYBOOK_DEBUG_BUILD>)
 endif()

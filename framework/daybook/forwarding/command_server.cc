@@ -329,6 +329,7 @@ absl::StatusOr<std::unique_ptr<CommandServer>> CommandServer::Start(const Comman
   server.response_bytes_max = std::numeric_limits<int>::max();  // the events of a command are never split
   server.memory_bytes_max = 2 * kRequestBytesMax;
   server.pings_at_most_every = absl::Seconds(1);
+  server.audience = rpc::Audience::kPeers;
   server.reflection = rpc::Reflection::kOff;
   std::vector<rpc::ServiceEntry> services = {{v1::Forwarding::service_full_name(), &impl->commands},
                                              {v1::Copying::service_full_name(), &impl->folders}};

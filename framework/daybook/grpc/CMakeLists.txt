@@ -24,10 +24,12 @@ endif()
 daybook_module(grpc
   HEADERS named_methods.h server.h status.h unary_call.h
   SOURCES host_server.cc named_methods.cc server.cc status.cc unary_call.cc internal/health_descriptor.cc
-          internal/guarded_service.cc internal/tls_credentials.cc
+          internal/byte_service.cc internal/call_limits.cc internal/call_queue.cc internal/connections.cc
+          internal/decompression.cc internal/guarded_handler.cc internal/guarded_service.cc internal/health_service.cc
+          internal/listener.cc internal/queued_call.cc internal/served_methods.cc internal/tls_credentials.cc
           "$<FILTER:$<TARGET_OBJECTS:daybook_rpc_proto>,EXCLUDE,${google_files}>"
   PUBLIC daybook::base
-  PRIVATE daybook::google_rpc gRPC::grpc++ gRPC::grpc++_reflection protobuf::libprotobuf ${abseil_log})
+  PRIVATE daybook::google_rpc gRPC::grpc++ gRPC::grpc++_reflection protobuf::libprotobuf ZLIB::ZLIB ${abseil_log})
 target_include_directories(daybook_grpc SYSTEM PRIVATE
   $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>>)
 add_dependencies(daybook_grpc daybook_rpc_proto)
@@ -38,6 +40,6 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_grpc_test_proto GRPC ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS daybook_test/v1/echo.proto daybook_test/v1/standard.proto)
   daybook_test(grpc_test
-    SOURCES tests/server_test.cc tests/status_test.cc
+    SOURCES tests/limits_test.cc tests/server_test.cc tests/status_test.cc
     DEPS daybook::grpc daybook_grpc_test_proto)
 endif()

@@ -42,6 +42,9 @@ struct ServiceEntry {
 
 enum class Reflection { kOff, kOn };
 
+// Whom a port serves. Peers have their own share of the process's files, and callers cannot take their memory.
+enum class Audience { kCallers, kPeers };
+
 struct ServerOptions {
   // "host:port"; port 0 takes a free one, which Server::port() tells.
   std::string address = "127.0.0.1:9090";
@@ -49,10 +52,11 @@ struct ServerOptions {
   // Without it calls come in the clear. Renewed files apply to new connections within seconds.
   std::optional<TlsFiles> tls;
 
-  std::size_t request_bytes_max = 1 << 20;   // above: RESOURCE_EXHAUSTED
+  std::size_t request_bytes_max = 1 << 20;   // as sent and decompressed; above: RESOURCE_EXHAUSTED
   std::size_t response_bytes_max = 4 << 20;  // what clients take by default
   std::size_t metadata_bytes_max = 16 << 10;
-  std::size_t memory_bytes_max = 256 << 20;  // of all calls together; new ones are refused above
+  // Of all calls in flight; above: UNAVAILABLE. The process's memory limit may lower it.
+  std::size_t memory_bytes_max = 256 << 20;
 
   // grpc.health.v1 reports SERVING, for "" and every service, while this returns true. Asked on a thread of its own,
   // every `ready_poll`. Empty: always ready.
@@ -68,6 +72,16 @@ struct ServerOptions {
 
   // Clients that ping more often, while the server sends them nothing, are disconnected.
   absl::Duration pings_at_most_every = absl::Minutes(5);
+
+  // Open connections. Above, the longest idle one is closed for the new one. The process's limits may lower it.
+  std::size_t connections_max = 4096;
+  // Of all responses that clients have not read yet. A call whose large response (above 64 KiB) would exceed it ends
+  // with UNAVAILABLE. The process's memory limit may lower it.
+  std::size_t unread_bytes_max = 1 << 30;
+  // Under pressure, a connection is closed once it has read none of its responses for this long.
+  absl::Duration stall_timeout = absl::Seconds(5);
+  int io_threads = 1;  // for NamedMethods; all but one sleep until that one is saturated
+  Audience audience = Audience::kCallers;
 };
 
 // A gRPC server for generated callback services, with health (grpc.health.v1) and reflection.

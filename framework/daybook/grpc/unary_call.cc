@@ -8,6 +8,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/grpc/internal/metadata.h"
+#include "daybook/grpc/internal/queued_call.h"
 #include "daybook/grpc/status.h"
 
 namespace daybook::rpc {
@@ -15,19 +16,22 @@ namespace daybook::rpc {
 UnaryCall::UnaryCall(::grpc::CallbackServerContext* context) : context_(context), reactor_(context->DefaultReactor()) {}
 
 UnaryCall::UnaryCall(UnaryCall&& other) noexcept
-    : context_(other.context_), reactor_(std::exchange(other.reactor_, nullptr)) {}
+    : context_(other.context_),
+      reactor_(std::exchange(other.reactor_, nullptr)),
+      queued_(std::exchange(other.queued_, nullptr)) {}
 
 UnaryCall& UnaryCall::operator=(UnaryCall&& other) noexcept {
   if (this != &other) {
     UnaryCall old(std::move(*this));
     context_ = other.context_;
     reactor_ = std::exchange(other.reactor_, nullptr);
+    queued_ = std::exchange(other.queued_, nullptr);
   }
   return *this;
 }
 
 UnaryCall::~UnaryCall() {
-  if (reactor_ == nullptr) return;
+  if (reactor_ == nullptr && queued_ == nullptr) return;
   Finish(absl::InternalError("a handler dropped a call without a response"), "");
 }
 
@@ -36,6 +40,7 @@ void UnaryCall::Finish(const absl::Status& status, std::string_view domain) { Fi
 void UnaryCall::Finish(const Reject& reject, std::string_view domain) { Finish(ToGrpc(reject, domain)); }
 
 void UnaryCall::Finish(const ::grpc::Status& status) {
+  if (queued_ != nullptr) return std::exchange(queued_, nullptr)->Finish(status);
   DAYBOOK_CHECK(reactor_ != nullptr, "a call is finished once");
   std::exchange(reactor_, nullptr)->Finish(status);
 }

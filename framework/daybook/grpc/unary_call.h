@@ -14,11 +14,15 @@
 
 namespace grpc {
 class CallbackServerContext;
+class ServerContextBase;
 class ServerUnaryReactor;
 class Status;
 }  // namespace grpc
 
 namespace daybook::rpc {
+namespace internal {
+class QueuedCall;
+}  // namespace internal
 
 // The right and the duty to end one unary call of a generated callback service, once, from any thread.
 //
@@ -67,8 +71,13 @@ class UnaryCall {
   ::grpc::ServerUnaryReactor* reactor() const { return reactor_; }
 
  private:
-  ::grpc::CallbackServerContext* context_;
-  ::grpc::ServerUnaryReactor* reactor_;  // null: finished or moved away
+  friend class internal::QueuedCall;
+  UnaryCall(::grpc::ServerContextBase* context, internal::QueuedCall* queued) : context_(context), queued_(queued) {}
+
+  ::grpc::ServerContextBase* context_;
+  // One of these is set until the call is finished or moved away.
+  ::grpc::ServerUnaryReactor* reactor_ = nullptr;
+  internal::QueuedCall* queued_ = nullptr;
 };
 
 namespace internal {

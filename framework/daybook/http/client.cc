@@ -4,6 +4,7 @@
 #include <array>
 #include <boost/asio/post.hpp>
 #include <charconv>
+#include <mutex>
 #include <thread>
 
 #include "absl/strings/ascii.h"
@@ -25,6 +26,8 @@ namespace daybook::http {
 namespace {
 
 namespace asio = boost::asio;
+
+constexpr std::size_t kFewRequests = 4;
 
 struct HostAndPort {
   std::string host;
@@ -150,37 +153,52 @@ bool IsHopByHop(std::string_view name, std::string_view connection) {
 }
 
 struct Client::Impl {
-  Impl(ClientOptions options, HostAndPort place) : pool(std::move(options), std::move(place.host), place.port) {}
+  Impl(std::shared_ptr<internal::ClientLoop> shared, ClientOptions options, HostAndPort place)
+      : loop(std::move(shared)), pool(*loop, std::move(options), std::move(place.host), place.port) {}
 
+  const std::shared_ptr<internal::ClientLoop> loop;
   internal::ClientPool pool;
   absl::Mutex mu;
   bool stopped ABSL_GUARDED_BY(mu) = false;
-  std::jthread thread;
+  std::once_flag joined;
 };
 
 Client::Client(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 absl::StatusOr<std::unique_ptr<Client>> Client::Start(ClientOptions options) {
+  return StartBeside(nullptr, std::move(options));
+}
+
+absl::StatusOr<std::unique_ptr<Client>> Client::StartBeside(const Client* neighbor, ClientOptions options) {
   DAYBOOK_RETURN_IF_ERROR(CheckOptions(options));
   DAYBOOK_ASSIGN_OR_RETURN(HostAndPort place, SplitAddress(options.address));
-  auto impl = std::make_unique<Impl>(std::move(options), std::move(place));
+  const auto loop = neighbor == nullptr ? std::make_shared<internal::ClientLoop>() : neighbor->impl_->loop;
+  auto impl = std::make_unique<Impl>(loop, std::move(options), std::move(place));
   DAYBOOK_RETURN_IF_ERROR(impl->pool.PrepareTls());
   DAYBOOK_RETURN_IF_ERROR(impl->pool.PrepareProxy());
   asio::post(impl->pool.context(), [pool = &impl->pool] { pool->Start(); });
-  impl->thread = daybook::internal::StartThread("http-client", [pool = &impl->pool] { pool->context().run(); });
+  if (neighbor == nullptr) {
+    loop->thread = daybook::internal::StartThread("http-client", [context = &loop->context] { context->run(); });
+  }
   return std::unique_ptr<Client>(new Client(std::move(impl)));
 }
 
 Client::~Client() { Stop(); }
 
 void Client::Stop() {
+  BeginStop();
+  std::call_once(impl_->joined, [this] {
+    if (impl_->loop->thread.joinable()) impl_->loop->thread.join();
+  });
+}
+
+void Client::BeginStop() {
   {
     absl::MutexLock lock(&impl_->mu);
     if (impl_->stopped) return;
     impl_->stopped = true;
   }
   asio::post(impl_->pool.context(), [pool = &impl_->pool] { pool->CancelAll(); });
-  impl_->thread.join();
 }
 
 void Client::Send(ClientRequest request, Callback done) {
@@ -194,6 +212,14 @@ void Client::Send(ClientRequest request, Callback done) {
   }
   auto call = std::make_shared<internal::ClientCall>(impl_->pool.context());
   call->head = RenderHead(request, options.address);
+  // The second half of the memory is for servers that have few requests in flight.
+  using Ceiling = daybook::internal::Allowance::Ceiling;
+  if (!call->memory.Take(call->head.size() + request.body.size(),
+                         in_flight > kFewRequests ? Ceiling::kHalf : Ceiling::kWhole)) {
+    --in_flight;
+    return done(absl::ResourceExhaustedError(
+        absl::StrCat("no memory is left for a request to ", options.address, ", because too many are in flight")));
+  }
   call->body = std::move(request.body);
   call->method = request.method;
   call->timeout = request.timeout.value_or(options.request_timeout);

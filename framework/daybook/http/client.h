@@ -78,7 +78,7 @@ struct ClientOptions {
   // "host:port": a name or a number, IPv6 in brackets. Names are looked up at each new connection. If an address
   // of a name does not respond at once, the next one is tried alongside it (RFC 8305).
   std::string address;
-  std::size_t connections_max = 64;  // to the other end, busy and idle
+  std::size_t connections_max = 64;  // busy and idle; fewer if the process's files for outgoing calls run short
   std::size_t waiting_max = 1024;    // requests that wait for a connection; above: kResourceExhausted
 
   std::size_t head_bytes_max = 64 << 10;
@@ -131,7 +131,7 @@ class Client {
   // Any complete answer is OK, whatever its status. Errors:
   //   kUnavailable        no connection, or it ended before the answer was complete; the message has the reason
   //   kDeadlineExceeded   the request's time is over; its connection is closed
-  //   kResourceExhausted  waiting_max requests wait already (called within Send)
+  //   kResourceExhausted  waiting_max requests wait already, or the process's memory for outgoing calls is in use
   //   kDataLoss           the answer is no HTTP
   //   kOutOfRange         the answer's head or body is over the limit
   //   kInvalidArgument    the method is kOther (called within Send)
@@ -145,8 +145,13 @@ class Client {
   const std::string& address() const;
 
  private:
+  friend class Clients;
   struct Impl;
   explicit Client(std::unique_ptr<Impl> impl);
+  // Uses the thread of `neighbor`, unless that is null. Call BeginStop on all clients of a thread before any Stop.
+  static absl::StatusOr<std::unique_ptr<Client>> StartBeside(const Client* neighbor, ClientOptions options);
+  void BeginStop();
+
   std::unique_ptr<Impl> impl_;
 };
 

@@ -1,6 +1,9 @@
 #include "daybook/http/clients.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/base/status.h"
 
 namespace daybook::http {
@@ -23,6 +26,7 @@ void Clients::Stop() {
     stopped_ = true;
     clients.swap(clients_);
   }
+  for (const auto& [key, client] : clients) client->BeginStop();
   for (const auto& [key, client] : clients) client->Stop();
 }
 
@@ -38,7 +42,14 @@ absl::StatusOr<std::shared_ptr<Client>> Clients::ClientOf(const std::string& ten
   }
   ClientOptions options = options_;
   options.address = address;
-  DAYBOOK_ASSIGN_OR_RETURN(std::shared_ptr<Client> client, Client::Start(std::move(options)));
+  // Each thread needs three files. A slow name look-up delays the others of its thread.
+  constexpr std::size_t kFilesPerThread = 64;
+  const std::size_t threads_max =
+      std::max<std::size_t>(daybook::internal::Budget::OfProcess().outgoing_files().limit() / kFilesPerThread, 1);
+  const Client* const neighbor =
+      thread_owners_.size() < threads_max ? nullptr : thread_owners_[clients_.size() % thread_owners_.size()];
+  DAYBOOK_ASSIGN_OR_RETURN(std::shared_ptr<Client> client, Client::StartBeside(neighbor, std::move(options)));
+  if (neighbor == nullptr) thread_owners_.push_back(client.get());
   if (!key.first.empty()) ++tenant_clients_;
   return clients_[key] = std::move(client);
 }

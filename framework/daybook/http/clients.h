@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
@@ -20,7 +21,7 @@ namespace daybook::http {
 //   Clients clients;
 //   clients.Send("127.0.0.1:9001", {.target = "/transfers"}, [](absl::StatusOr<ClientResponse> answer) { … });
 //
-// Each address keeps its own thread until this object is stopped.
+// Each address keeps a thread until this object is stopped. Addresses share threads if the process has few files.
 //
 // Thread safety: every method from any thread, but a callback must not stop or destroy this object.
 class Clients {
@@ -52,6 +53,7 @@ class Clients {
   const ClientOptions options_;
   absl::Mutex mu_;
   std::map<Key, std::shared_ptr<Client>> clients_ ABSL_GUARDED_BY(mu_);
+  std::vector<const Client*> thread_owners_ ABSL_GUARDED_BY(mu_);
   std::size_t tenant_clients_ ABSL_GUARDED_BY(mu_) = 0;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
 };

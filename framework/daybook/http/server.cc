@@ -1,7 +1,5 @@
 #include "daybook/http/server.h"
 
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
@@ -14,6 +12,7 @@
 #include "daybook/base/check.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/embedding.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/base/log.h"
 #include "daybook/base/quick_mutexes.h"
 #include "daybook/base/status.h"
@@ -29,8 +28,6 @@ namespace {
 namespace asio = boost::asio;
 using Tcp = asio::ip::tcp;
 
-// Files the rest of the process needs besides connections: stores, logs, other servers.
-constexpr std::size_t kOtherFiles = 512;
 constexpr std::chrono::milliseconds kAcceptPause(50);
 
 absl::StatusOr<Tcp::endpoint> ParseAddress(std::string_view address) {
@@ -67,22 +64,15 @@ absl::Status CheckOptions(const ServerOptions& options) {
   return absl::OkStatus();
 }
 
-// Makes room for the connections among the process's open files; returns how many there really is room for.
-std::size_t ReserveFiles(std::size_t connections) {
-  rlimit files{};
-  if (getrlimit(RLIMIT_NOFILE, &files) != 0) return connections;
-  const rlim_t wanted = connections + kOtherFiles;
-  if (files.rlim_cur < wanted && !daybook::internal::IsEmbedded()) {
-    rlimit raised = files;
-    raised.rlim_cur = std::min(wanted, files.rlim_max);
-    if (setrlimit(RLIMIT_NOFILE, &raised) == 0) files = raised;
-  }
-  if (files.rlim_cur >= wanted) return connections;
-  const std::size_t room = files.rlim_cur > 2 * kOtherFiles ? files.rlim_cur - kOtherFiles : files.rlim_cur / 2;
-  Log(LogLevel::kWarning,
-      "fewer HTTP connections are possible than configured, because the limit for open files is low",
-      {{"connections_max", static_cast<std::int64_t>(room)}, {"files", static_cast<std::int64_t>(files.rlim_cur)}});
-  return std::max<std::size_t>(room, 1);
+internal::Budgets BudgetsOf(const ServerOptions& options) {
+  using daybook::internal::Allowance;
+  daybook::internal::Budget& budget = daybook::internal::Budget::OfProcess();
+  const bool is_admin = options.audience == Audience::kOperators;
+  Allowance* const requests = is_admin ? &budget.admin_bytes() : &budget.request_bytes();
+  Allowance* const answers = is_admin ? &budget.admin_bytes() : &budget.unread_bytes();
+  return {.requests = std::make_shared<Allowance>(options.body_bytes_total_max, requests),
+          .answers = std::make_shared<Allowance>(options.answer_bytes_total_max, answers),
+          .files = is_admin ? &budget.admin_files() : &budget.http_files()};
 }
 
 std::string ToText(const Tcp::endpoint& endpoint) {
@@ -168,11 +158,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Router router, ServerOptio
   if (options.tls) {
     DAYBOOK_ASSIGN_OR_RETURN(impl->tls, internal::TlsContext::Open(*options.tls, internal::TlsContext::Role::kServer));
   }
-  options.connections_max = ReserveFiles(options.connections_max);
   const auto routes = std::make_shared<const Router>(std::move(router));
   impl->options = std::move(options);
-  const internal::Budgets budgets{std::make_shared<internal::BodyBudget>(impl->options.body_bytes_total_max),
-                                  std::make_shared<internal::BodyBudget>(impl->options.answer_bytes_total_max)};
+  const internal::Budgets budgets = BudgetsOf(impl->options);
   const auto threads = static_cast<std::size_t>(impl->options.io_threads);
   for (std::size_t i = 0; i < threads; ++i) {
     const std::size_t share = (impl->options.connections_max + threads - 1) / threads;

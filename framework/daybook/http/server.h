@@ -28,6 +28,9 @@ struct Answered {
   std::size_t response_bytes;  // of the body
 };
 
+// Whom a port serves. Operators and their probes have files and memory that callers cannot take.
+enum class Audience { kCallers, kOperators };
+
 struct ServerOptions {
   // "host:port", numeric host, IPv6 in brackets; port 0 takes a free one, which Server::port() tells.
   std::string address = "127.0.0.1:8080";
@@ -49,9 +52,8 @@ struct ServerOptions {
   absl::Duration write_timeout = absl::Seconds(30);  // without any progress of an answer
 
   // Open connections. Above, one is closed for the new one: the one idle for longest between requests, or else the one
-  // whose request has been arriving for longest. If there is neither, the new one gets 503 with Retry-After and is
-  // closed. Start raises the process's soft limit of open files for it as far
-  // as the hard limit allows, and lowers this number (logged) where that is not enough.
+  // whose request has been arriving for longest, or else one that has stopped reading. If there is none, the new one
+  // gets 503 with Retry-After and is closed. The process's limits may lower this number, and both totals of bytes.
   std::size_t connections_max = 4096;
 
   // Called on the I/O thread after each answer, also for those the server gave itself; must not block or throw. The
@@ -70,6 +72,7 @@ struct ServerOptions {
   std::size_t answer_bytes_total_max = 1 << 30;
   // The origins whose pages may call this server (CORS), such as "https://app.example.org".
   std::vector<std::string> cors_origins = {};
+  Audience audience = Audience::kCallers;
 };
 
 // Counters since Start; a consistent picture is not promised.

@@ -114,6 +114,11 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         "tests.system.accounts.kill_test",
         [ACCOUNTS, "--accounts", 1000, "--kills", 50],
     ),
+    "overload": (
+        "three times the capacity of the example accounts, under limits of 1,024 files and 1 GiB: 2 minutes",
+        "tests.system.overload",
+        [ACCOUNTS],
+    ),
     "archive": (
         "20 kills of the archive while 100,000 events arrive, and the rate of a replay: 2 minutes",
         "tests.system.archive",

@@ -22,7 +22,15 @@
 #include "absl/log/log_sink_registry.h"
 #endif
 
+// gRPC exports this function, but installs no header for it. Nothing else tells a server how a call is compressed.
+// NOLINTNEXTLINE(readability-identifier-naming)
+grpc_compression_algorithm grpc_call_test_only_get_compression_algorithm(grpc_call* call);
+
 namespace daybook::rpc::internal {
+
+inline bool IsCompressed(grpc_call* call) {
+  return grpc_call_test_only_get_compression_algorithm(call) != GRPC_COMPRESS_NONE;
+}
 
 #ifdef DAYBOOK_GRPC_LOGS_THROUGH_ABSEIL
 

@@ -228,6 +228,9 @@ void ClientConnection::OnRead(const boost::system::error_code& error, std::size_
   if (closed_) return;
   if (size > 0) received_ = true;
   buffer_.commit(size);
+  if (call_ != nullptr && !call_->memory.Take(size)) {
+    return Fail(absl::ResourceExhaustedError("the responses to outgoing calls have used up their memory"));
+  }
   if (!error) {
     if (!Parse()) return ReadSome();
     return;

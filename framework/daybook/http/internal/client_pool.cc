@@ -18,10 +18,15 @@ constexpr std::chrono::milliseconds kIdleCheckInterval(500);
 
 bool IsIdempotent(Method method) { return method != Method::kPost && method != Method::kPatch; }
 
+daybook::internal::Allowance& OutgoingFiles() { return daybook::internal::Budget::OfProcess().outgoing_files(); }
+
+// Idle connections then give way, so that other servers can get their first one.
+bool AreFilesShort() { return !OutgoingFiles().HasRoom(OutgoingFiles().limit() / 8); }
+
 }  // namespace
 
-ClientPool::ClientPool(ClientOptions options, std::string host, std::uint16_t port)
-    : options_(std::move(options)), host_(std::move(host)), port_(port) {}
+ClientPool::ClientPool(ClientLoop& loop, ClientOptions options, std::string host, std::uint16_t port)
+    : options_(std::move(options)), host_(std::move(host)), port_(port), loop_(loop) {}
 
 ClientPool::~ClientPool() = default;
 
@@ -47,7 +52,10 @@ void ClientPool::Start() { Tick(); }
 
 void ClientPool::Tick() {
   const absl::Duration now = MonotonicNow();
-  while (!idle_.empty() && now - idle_.front()->idle_since() >= options_.idle_timeout) idle_.front()->Close();
+  while (!idle_.empty() && (now - idle_.front()->idle_since() >= options_.idle_timeout || AreFilesShort())) {
+    idle_.front()->Close();
+  }
+  ServeWaiting();  // another pool may have given a file back
   tick_.expires_after(kIdleCheckInterval);
   tick_.async_wait([this](const boost::system::error_code& error) {
     if (!error && !cancelled_) Tick();  // what is due already is not cancelled any more
@@ -66,11 +74,25 @@ void ClientPool::Submit(std::shared_ptr<ClientCall> call) {
     idle_.pop_back();
     return connection->Serve(std::move(call));
   }
-  if (connections_.size() < options_.connections_max) return OpenFor(std::move(call));
+  if (waiting_.empty() && TakeFile()) return OpenFor(std::move(call));
   waiting_.push_back(std::move(call));
 }
 
+// Half of the files are kept for first connections. No pool takes more of the other half than it leaves, so a server
+// that hangs cannot starve the others.
+bool ClientPool::TakeFile() {
+  using Ceiling = daybook::internal::Allowance::Ceiling;
+  if (connections_.size() >= options_.connections_max) return false;
+  if (loop_.connections == 0) {
+    OutgoingFiles().TakeAnyway(1);
+    return true;
+  }
+  if (connections_.empty()) return OutgoingFiles().Take(1);
+  return OutgoingFiles().HasRoom(connections_.size(), Ceiling::kHalf) && OutgoingFiles().Take(1);
+}
+
 void ClientPool::OpenFor(std::shared_ptr<ClientCall> call) {
+  ++loop_.connections;
   connections_.push_back(std::make_shared<ClientConnection>(*this));
   counters_.open = connections_.size();
   ++counters_.opened;
@@ -106,7 +128,7 @@ void ClientPool::Reconnect(const std::shared_ptr<ClientCall>& call) {
   call->connection = nullptr;
   // A new connection for certain: other kept ones may have been closed by the same restart.
   while (connections_.size() >= options_.connections_max && !idle_.empty()) idle_.front()->Close();
-  if (connections_.size() < options_.connections_max) return OpenFor(call);
+  if (TakeFile()) return OpenFor(call);
   waiting_.push_front(call);
 }
 
@@ -121,7 +143,7 @@ void ClientPool::OnTimeout(const std::shared_ptr<ClientCall>& call) {
 }
 
 void ClientPool::ServeWaiting() {
-  while (!waiting_.empty() && connections_.size() < options_.connections_max && !cancelled_) {
+  while (!waiting_.empty() && !cancelled_ && TakeFile()) {
     const std::shared_ptr<ClientCall> call = waiting_.front();
     waiting_.pop_front();
     OpenFor(call);
@@ -129,6 +151,7 @@ void ClientPool::ServeWaiting() {
 }
 
 void ClientPool::Release(ClientConnection& connection) {
+  if (waiting_.empty() && AreFilesShort()) return connection.Close();
   if (waiting_.empty()) {
     idle_.push_back(&connection);
     return connection.WatchIdle();
@@ -142,7 +165,10 @@ void ClientPool::Forget(ClientConnection& connection) {
   idle_.erase(std::remove(idle_.begin(), idle_.end(), &connection), idle_.end());
   connections_.remove_if([&](const std::shared_ptr<ClientConnection>& held) { return held.get() == &connection; });
   counters_.open = connections_.size();
-  ServeWaiting();
+  --loop_.connections;
+  OutgoingFiles().GiveBack(1);
+  // While files are short, its own calls wait for the next tick, so that other pools get a turn.
+  if (!AreFilesShort()) ServeWaiting();
 }
 
 void ClientPool::CancelAll() {

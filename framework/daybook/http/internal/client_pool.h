@@ -13,9 +13,11 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/http/client.h"
 #include "daybook/http/internal/proxy.h"
 #include "daybook/http/internal/tls_context.h"
@@ -39,6 +41,7 @@ struct ClientCall {
   boost::asio::steady_timer timer;
   ClientConnection* connection = nullptr;  // null while it waits
   bool retried = false;
+  daybook::internal::Lease memory{daybook::internal::Budget::OfProcess().outgoing_bytes()};  // of both messages
   std::string direct_error;  // why a direct connection has failed, so that the proxy is tried; "" = none has
 };
 
@@ -50,11 +53,21 @@ struct ClientCounters {
   std::atomic<std::uint64_t> retried = 0;
 };
 
+// The thread of one client, or of several.
+struct ClientLoop {
+  static constexpr std::size_t kFiles = 3;  // Asio's poller, timer and interrupter
+
+  daybook::internal::Lease files{daybook::internal::Budget::OfProcess().outgoing_files(), kFiles};
+  boost::asio::io_context context{1};
+  std::size_t connections = 0;  // of all its pools; only for its thread
+  std::jthread thread;
+};
+
 // The connections to one server and the calls that wait for one. Whatever is not marked otherwise is called on the
 // client's thread only, so nothing of it is locked.
 class ClientPool {
  public:
-  ClientPool(ClientOptions options, std::string host, std::uint16_t port);
+  ClientPool(ClientLoop& loop, ClientOptions options, std::string host, std::uint16_t port);
   ~ClientPool();
 
   // Any thread.
@@ -89,6 +102,8 @@ class ClientPool {
  private:
   using Connections = std::list<std::shared_ptr<ClientConnection>>;
 
+  // Takes a file of the process's budget for a new connection. False: the call must wait.
+  bool TakeFile();
   void OpenFor(std::shared_ptr<ClientCall> call);
   void ServeWaiting();
   void OnTimeout(const std::shared_ptr<ClientCall>& call);
@@ -102,7 +117,8 @@ class ClientPool {
   std::unique_ptr<TlsContext> tls_;
   std::optional<Proxy> proxy_;
 
-  boost::asio::io_context context_{1};
+  ClientLoop& loop_;
+  boost::asio::io_context& context_ = loop_.context;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{context_.get_executor()};
   boost::asio::steady_timer tick_{context_};
   Connections connections_;

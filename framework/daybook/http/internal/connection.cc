@@ -30,6 +30,7 @@ constexpr std::size_t kSmallAnswerBytesMax = 64 << 10;  // not counted; most fit
 constexpr int kEmptyLinesMax = 16;
 // How long a client may go on sending what is thrown away, so that it finds the answer instead of a reset connection.
 constexpr absl::Duration kLingerLimit = absl::Seconds(5);
+constexpr absl::Duration kStallLimit = absl::Seconds(5);
 
 Method ToMethod(beast_http::verb verb) {
   switch (verb) {
@@ -130,7 +131,12 @@ void Connection::GiveWay() {
   Close();
 }
 
+bool Connection::HasStalled(absl::Duration now) const {
+  return state_ == State::kWriting && now - (deadline_ - shard_.options().write_timeout) >= kStallLimit;
+}
+
 void Connection::CheckDeadline(absl::Duration now) {
+  if (taken_bytes_ > 0 && HasStalled(now) && shard_.budgets().answers->IsUnderPressure()) return Close();
   if (stream_ != nullptr && now >= stream_->cut_off_at) return Close();
   if (stream_ != nullptr && shard_.draining() && !stream_->is_ending()) return PostPart("");
   if (now < deadline_) return;
@@ -434,7 +440,9 @@ void Connection::BuildHead(const Response& response) {
 
 bool Connection::TakeRoom(std::size_t bytes) {
   if (bytes <= kSmallAnswerBytesMax) return true;
-  if (!shard_.budgets().answers->Take(bytes)) return false;
+  using Ceiling = BodyBudget::Ceiling;
+  BodyBudget& answers = *shard_.budgets().answers;
+  if (!answers.Take(bytes, stream_ != nullptr && answers.used() > 0 ? Ceiling::kHalf : Ceiling::kWhole)) return false;
   taken_bytes_ = bytes;
   return true;
 }

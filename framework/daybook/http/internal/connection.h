@@ -39,6 +39,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void GiveWay();
   // Acts on a time-out that has passed.
   void CheckDeadline(absl::Duration now);
+  // Whether the client has read nothing of its response for some seconds. It then gives way under pressure.
+  bool HasStalled(absl::Duration now) const;
   // The server is draining: true if there is nothing to wait for.
   bool IsQuiet() const { return state_ == State::kHandshake || (state_ == State::kIdle && buffer_.size() == 0); }
 

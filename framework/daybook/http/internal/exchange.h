@@ -21,6 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/base/trace.h"
 #include "daybook/http/responder.h"
 #include "daybook/http/response.h"
@@ -74,21 +75,7 @@ struct GrowingBody {
 };
 
 // How many bytes of bodies a server holds at the moment, shared by its connections and by requests that outlive it.
-class BodyBudget {
- public:
-  explicit BodyBudget(std::size_t bytes_max) : bytes_max_(bytes_max) {}
-  // Takes `bytes` more; false, and nothing is taken, if they would exceed the limit.
-  bool Take(std::size_t bytes) {
-    if (taken_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= bytes_max_) return true;
-    GiveBack(bytes);
-    return false;
-  }
-  void GiveBack(std::size_t bytes) { taken_.fetch_sub(bytes, std::memory_order_relaxed); }
-
- private:
-  const std::size_t bytes_max_;
-  std::atomic<std::size_t> taken_ = 0;
-};
+using BodyBudget = daybook::internal::Allowance;
 
 // One request and its one answer, shared by the connection, the Request and the Responder.
 //

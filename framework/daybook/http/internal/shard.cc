@@ -18,6 +18,7 @@ namespace asio = boost::asio;
 constexpr std::chrono::milliseconds kTick(100);
 // Refused connections that may be open at once, beyond the limit, for the moment it takes to tell them.
 constexpr std::size_t kRefusalsMax = 64;
+constexpr std::size_t kOwnConnections = 2;  // even if other threads and servers fill the share of files
 
 // Of one I/O thread; at least one, so that a request may arrive in parts.
 std::size_t ShareOf(std::size_t limit, const ServerOptions& options) {
@@ -82,9 +83,12 @@ void Shard::Adopt(Socket socket) {
   if (draining_) return;
   ++counters_.accepted;
   const std::size_t open = idle_.size() + busy_.size();
-  const bool full = open >= connections_max_ && !EvictOne();
+  const bool has_file = open < kOwnConnections || budgets_.files->HasRoom(1);
+  const bool full = (open >= connections_max_ || !has_file) && !EvictOne();
   if (full) ++counters_.refused;
   if (full && open >= connections_max_ + kRefusalsMax) return;
+  if (full && !has_file && !budgets_.files->HasRoom(1, daybook::internal::Allowance::Ceiling::kWithReserve)) return;
+  budgets_.files->TakeAnyway(1);
   busy_.push_back(std::make_shared<Connection>(*this, std::move(socket)));
   Connection& connection = *busy_.back();
   connection.place = std::prev(busy_.end());
@@ -99,13 +103,15 @@ void Shard::Adopt(Socket socket) {
 
 bool Shard::EvictOne() {
   Connection* const late = arrivals_.Oldest();
-  if (idle_.empty() && late == nullptr) return false;
-  if (idle_.empty()) {
+  if (idle_.empty() && late != nullptr) {
     late->GiveWay();
-  } else {
-    ++counters_.evicted;
-    idle_.front()->Close();
+    return true;
   }
+  const auto has_stalled = [this](const auto& connection) { return connection->HasStalled(now_); };
+  const auto evicted = idle_.empty() ? std::ranges::find_if(busy_, has_stalled) : idle_.begin();
+  if (idle_.empty() && evicted == busy_.end()) return false;
+  ++counters_.evicted;
+  (*evicted)->Close();
   return true;
 }
 
@@ -121,6 +127,7 @@ void Shard::MarkBusy(Connection& connection) {
 }
 
 void Shard::Forget(Connection& connection) {
+  budgets_.files->GiveBack(1);
   connection.list->erase(connection.place);
   NoteSize();
 }

@@ -15,6 +15,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/http/internal/arrivals.h"
 #include "daybook/http/internal/channel.h"
 #include "daybook/http/internal/tls_context.h"
@@ -23,15 +24,15 @@
 
 namespace daybook::http::internal {
 
-class BodyBudget;
 class Connection;
 
 using ConnectionList = std::list<std::shared_ptr<Connection>>;
 
-// What the bodies of a server may take, over all its shards.
+// What a server may take, over all its shards.
 struct Budgets {
-  std::shared_ptr<BodyBudget> requests;
-  std::shared_ptr<BodyBudget> answers;
+  std::shared_ptr<daybook::internal::Allowance> requests;
+  std::shared_ptr<daybook::internal::Allowance> answers;
+  daybook::internal::Allowance* files;  // shared with the process's other servers for the same audience
 };
 
 struct Counters {
@@ -57,8 +58,8 @@ class Shard {
 
   // Takes a new connection in, evicting or refusing where there is no room.
   void Adopt(Socket socket);
-  // Closes the connection idle for longest, or else the one whose request has been arriving for longest.
-  // False: there is neither.
+  // Closes the connection idle for longest, or else the one whose request has been arriving for longest, or else one
+  // that has stopped reading. False: there is none.
   bool EvictOne();
 
   // A connection between requests is idle (longest first), else busy.

@@ -7,8 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/http/router.h"
 #include "daybook/http/server.h"
 
@@ -46,6 +48,29 @@ TEST(ClientsTest, EachAddressIsAskedByItsOwnClient) {
   EXPECT_EQ(Ask(clients, "no address"), "INVALID_ARGUMENT");
   clients.Stop();
   EXPECT_EQ(Ask(clients, absl::StrCat("127.0.0.1:", first->port())), "CANCELLED");
+}
+
+TEST(ClientsTest, HangingServersShareFewFilesAndLeaveSomeForOthers) {
+  constexpr std::size_t kFiles = 48;
+  daybook::internal::Allowance& files = daybook::internal::Budget::OfProcess().outgoing_files();
+  const std::size_t limit = files.limit();
+  const absl::Cleanup restore = [&] { files.set_limit(limit); };
+  files.set_limit(kFiles);
+  std::vector<Responder> unanswered;
+  Router router;
+  router.Add(Method::kGet, "/",
+             [&](const Request&, Responder responder) { unanswered.push_back(std::move(responder)); });
+  const auto hanging = *Server::Start(std::move(router), {.address = "127.0.0.1:0"});
+  const auto healthy = ServerThatSays("healthy");
+  Clients clients;
+  for (int request = 0; request < 16 * 20; ++request) {
+    clients.SendFor(absl::StrCat("tenant", request / 20), hanging->address(), {.timeout = absl::Minutes(5)},
+                    [](const absl::StatusOr<ClientResponse>&) {});
+  }
+  EXPECT_EQ(Ask(clients, healthy->address()), "healthy");
+  EXPECT_LE(files.used(), kFiles);
+  EXPECT_LE(hanging->stats().connections_accepted, kFiles);
+  clients.Stop();
 }
 
 TEST(ClientsTest, ATenantWhoseRequestsHangDelaysNoOtherAtTheSameAddress) {

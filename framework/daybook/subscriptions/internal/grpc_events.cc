@@ -10,20 +10,22 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
 #include "daybook/cloudevents/binary_mode.h"
+#include "daybook/grpc/internal/byte_service.h"
 #include "daybook/grpc/internal/metadata.h"
 #include "daybook/grpc/status.h"
 #include "daybook/subscriptions/internal/page_pace.h"
-#include "daybook/v1/subscriptions.grpc.pb.h"
+#include "daybook/v1/subscriptions.pb.h"
 
 namespace daybook::subscriptions::internal {
 namespace {
 
-using Reactor = ::grpc::ServerWriteReactor<::grpc::ByteBuffer>;
-
+constexpr std::string_view kEventsService = "daybook.v1.Events";
 constexpr std::string_view kErrorDomain = "daybook";
 constexpr absl::Duration kLastWriteTimeout = absl::Milliseconds(500);  // at shutdown
 constexpr std::size_t kResponseBytesMax = 64 << 20;                    // an upcaster may enlarge an event of 16 MiB
@@ -85,26 +87,18 @@ void SetEvent(const PublishedEvent& event, v1::Event& out) {
   if (event.presented != nullptr) SetPresented(*event.presented, out);
 }
 
-// A call that fails before it has a subscriber.
-class RefusedCall final : public Reactor {
- public:
-  explicit RefusedCall(const absl::Status& why) { Finish(rpc::ToGrpc(why, kErrorDomain)); }
-  void OnDone() override { delete this; }
-};
-
 // One call of Follow. It reads a page only after the previous one was written, which is the flow control.
-class FollowCall final : public Subscriber, public Reactor {
+class FollowCall final : public Subscriber, public rpc::internal::StreamObserver {
  public:
-  static Reactor* Start(PageReader reader, Scheduler& scheduler, ::grpc::CallbackServerContext& context) {
-    const auto call = std::make_shared<FollowCall>(std::move(reader), scheduler, context);
-    call->self_ = call;
+  static void Start(PageReader reader, Scheduler& scheduler, rpc::internal::ByteStream& stream) {
+    const auto call = std::make_shared<FollowCall>(std::move(reader), scheduler, stream);
+    stream.Observe(call);
     const absl::Status added = scheduler.Add(call);
     if (!added.ok()) call->End(added);
-    return call.get();
   }
 
-  FollowCall(PageReader reader, Scheduler& scheduler, ::grpc::CallbackServerContext& context)
-      : Subscriber(std::move(reader)), scheduler_(scheduler), context_(context) {}
+  FollowCall(PageReader reader, Scheduler& scheduler, rpc::internal::ByteStream& stream)
+      : Subscriber(std::move(reader)), scheduler_(scheduler), stream_(stream) {}
 
   std::optional<Wait> Run(const absl::Status& stopping) override {
     if (is_writing_) return stopping.ok() ? Wait() : AwaitLastWrite();
@@ -134,10 +128,9 @@ class FollowCall final : public Subscriber, public Reactor {
     ::grpc::Slice bytes(page.ByteSizeLong());
     page.SerializeWithCachedSizesToArray(const_cast<std::uint8_t*>(bytes.begin()));
     if (bytes.size() > kReusedPageBytesMax) v1::Page().Swap(&page);
-    written_ = ::grpc::ByteBuffer(&bytes, 1);
     pace_.NoteSent(end);
     is_writing_ = true;
-    StartWrite(&written_);
+    stream_.Write(::grpc::ByteBuffer(&bytes, 1));
     return Wait();
   }
 
@@ -146,17 +139,16 @@ class FollowCall final : public Subscriber, public Reactor {
     const absl::Duration now = MonotonicNow();
     if (!cancel_at_) cancel_at_ = now + kLastWriteTimeout;
     if (now < *cancel_at_) return {.until = *cancel_at_};
-    context_.TryCancel();
+    stream_.context().TryCancel();
     return {};
   }
 
   std::nullopt_t End(const absl::Status& why) {
-    Finish(rpc::ToGrpc(why, kErrorDomain));
+    stream_.Finish(rpc::ToGrpc(why, kErrorDomain));
     return std::nullopt;
   }
 
   void OnWriteDone(bool ok) override {
-    written_.Clear();
     if (!ok) is_cancelled_ = true;
     is_writing_ = false;
     scheduler_.Wake(*this);
@@ -165,14 +157,11 @@ class FollowCall final : public Subscriber, public Reactor {
     is_cancelled_ = true;
     scheduler_.Wake(*this);
   }
-  void OnDone() override { const std::shared_ptr<FollowCall> last = std::move(self_); }
 
   Scheduler& scheduler_;
-  ::grpc::CallbackServerContext& context_;  // valid until Finish
-  std::shared_ptr<FollowCall> self_;        // until gRPC is done with the call
+  rpc::internal::ByteStream& stream_;  // valid until Finish
   std::atomic<bool> is_writing_ = false;
   std::atomic<bool> is_cancelled_ = false;
-  ::grpc::ByteBuffer written_;  // belongs to gRPC while is_writing_
 
   // Used only by Run.
   PagePace pace_;
@@ -181,22 +170,25 @@ class FollowCall final : public Subscriber, public Reactor {
 
 }  // namespace
 
-class GrpcEvents::Service final : public v1::Events::WithRawCallbackMethod_Follow<v1::Events::Service> {
+class GrpcEvents::Service final : public rpc::internal::ByteService {
  public:
-  explicit Service(Entrance entrance) : entrance_(std::move(entrance)) {}
-
-  Reactor* Follow(::grpc::CallbackServerContext* context, const ::grpc::ByteBuffer* request) override {
-    absl::StatusOr<PageReader> reader = Admit(*context, *request);
-    if (!reader.ok()) return new RefusedCall(reader.status());
-    return FollowCall::Start(*std::move(reader), (*entrance_.hub)->scheduler(), *context);
+  explicit Service(Entrance entrance) : entrance_(std::move(entrance)) {
+    Add(absl::StrCat("/", ToAbsl(kEventsService), "/Follow"),
+        {.stream = [this](const std::string& request, rpc::internal::ByteStream& stream) { Follow(request, stream); }});
   }
 
  private:
-  absl::StatusOr<PageReader> Admit(const ::grpc::CallbackServerContext& context, ::grpc::ByteBuffer bytes) const {
+  void Follow(const std::string& request, rpc::internal::ByteStream& stream) const {
+    absl::StatusOr<PageReader> reader = Admit(stream.context(), request);
+    if (!reader.ok()) return stream.Finish(rpc::ToGrpc(reader.status(), kErrorDomain));
+    FollowCall::Start(*std::move(reader), (*entrance_.hub)->scheduler(), stream);
+  }
+
+  absl::StatusOr<PageReader> Admit(const ::grpc::ServerContextBase& context, const std::string& bytes) const {
     const auto values = [&](std::string_view header) { return rpc::internal::MetadataValues(context, header); };
     DAYBOOK_ASSIGN_OR_RETURN(const app::Caller caller, entrance_.admission->Admit("grpc", values, context.peer()));
     v1::FollowRequest request;
-    if (!::grpc::SerializationTraits<v1::FollowRequest>::Deserialize(&bytes, &request).ok()) {
+    if (!request.ParseFromString(bytes)) {
       return WithReason(absl::InvalidArgumentError("The request is not a daybook.v1.FollowRequest."), "MALFORMED_BODY");
     }
     return entrance_.NewReader(caller, request);
@@ -208,8 +200,6 @@ class GrpcEvents::Service final : public v1::Events::WithRawCallbackMethod_Follo
 GrpcEvents::GrpcEvents(Entrance entrance) : service_(std::make_unique<Service>(std::move(entrance))) {}
 GrpcEvents::~GrpcEvents() = default;
 
-rpc::ServiceEntry GrpcEvents::entry() const {
-  return {v1::Events::service_full_name(), service_.get(), kResponseBytesMax};
-}
+rpc::ServiceEntry GrpcEvents::entry() const { return {std::string(kEventsService), service_.get(), kResponseBytesMax}; }
 
 }  // namespace daybook::subscriptions::internal

@@ -18,6 +18,7 @@
 #include "daybook/app/json_text.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/event_record.h"
@@ -186,6 +187,16 @@ http::Response RefuseSubscriber(const absl::Status& why, const http::Request& re
   return {http::StatusCode::kOk, kEventStream, StreamPreamble(request, retry) + ErrorEvent(why, request)};
 }
 
+// A subscriber's connection is never idle, so subscribers must leave connections and memory to other callers.
+absl::Status TakeConnection(daybook::internal::Lease& connection) {
+  daybook::internal::Budget& budget = daybook::internal::Budget::OfProcess();
+  const bool is_under_pressure = budget.request_bytes().IsUnderPressure() || budget.unread_bytes().IsUnderPressure();
+  if (!is_under_pressure && connection.Take(1)) return absl::OkStatus();
+  const absl::Status refusal = absl::UnavailableError(
+      "The service is too busy for another subscription. Try again later, or on another instance.");
+  return WithRetryAfter(WithReason(refusal, "OVERLOADED"), absl::Seconds(5));
+}
+
 // Reads a subscriber's pages as JSON or as server-sent events.
 class PageFormatter {
  public:
@@ -224,11 +235,20 @@ class PageFormatter {
   bool lists_types_;
 };
 
+class HttpSubscriber : public Subscriber {
+ public:
+  using Subscriber::Subscriber;
+  daybook::internal::Lease& connection() { return connection_; }
+
+ private:
+  daybook::internal::Lease connection_{daybook::internal::Budget::OfProcess().http_subscriptions()};
+};
+
 // One request, which waits until there is a page to send.
-class PollCall final : public Subscriber {
+class PollCall final : public HttpSubscriber {
  public:
   PollCall(PageReader reader, const PollRequest& poll, http::Request request, http::Responder responder)
-      : Subscriber(std::move(reader)),
+      : HttpSubscriber(std::move(reader)),
         request_(std::move(request)),
         responder_(std::move(responder)),
         pages_(this->reader(), poll, request_),
@@ -268,11 +288,11 @@ class PollCall final : public Subscriber {
 
 // One open response of server-sent events. It reads a page only after the previous one was written, which is the flow
 // control. The response begins with the first page, so that an error in that page gets its HTTP status.
-class EventStreamCall final : public Subscriber {
+class EventStreamCall final : public HttpSubscriber {
  public:
   EventStreamCall(PageReader reader, const PollRequest& poll, http::Request request, http::Responder responder,
                   Scheduler& scheduler)
-      : Subscriber(std::move(reader)),
+      : HttpSubscriber(std::move(reader)),
         request_(std::move(request)),
         responder_(std::move(responder)),
         scheduler_(scheduler),
@@ -328,7 +348,7 @@ void ServePoll(const Entrance& entrance, const app::Caller& caller, http::Reques
   absl::StatusOr<PageReader> reader = poll.ok() ? entrance.NewReader(caller, poll->follow) : poll.status();
   if (!reader.ok()) return app::SendAnswer(responder, request.path(), RefuseSubscriber(reader.status(), request));
   Scheduler& scheduler = (*entrance.hub)->scheduler();
-  std::shared_ptr<Subscriber> call;
+  std::shared_ptr<HttpSubscriber> call;
   const bool stays_open = poll->wait > absl::ZeroDuration();
   if (WantsEventStream(request) && stays_open && http::ResponseStream::IsPossible(request)) {
     call = std::make_shared<EventStreamCall>(*std::move(reader), *poll, std::move(request), std::move(responder),
@@ -336,7 +356,9 @@ void ServePoll(const Entrance& entrance, const app::Caller& caller, http::Reques
   } else {
     call = std::make_shared<PollCall>(*std::move(reader), *poll, std::move(request), std::move(responder));
   }
-  if (const absl::Status added = scheduler.Add(call); !added.ok()) call->Run(added);
+  absl::Status added = TakeConnection(call->connection());
+  if (added.ok()) added = scheduler.Add(call);
+  if (!added.ok()) call->Run(added);
 }
 
 }  // namespace

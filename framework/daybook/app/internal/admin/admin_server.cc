@@ -32,7 +32,9 @@ absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::StartWith(const http::
                                                                     observe::Metrics& metrics, http::Router more) {
   std::unique_ptr<AdminServer> admin(new AdminServer(EndpointsOf(std::move(build), health, metrics)));
   http::AddPages(admin->pages_.endpoints(), more);
-  DAYBOOK_ASSIGN_OR_RETURN(admin->server_, http::Server::Start(std::move(more), options));
+  http::ServerOptions for_operators = options;
+  for_operators.audience = http::Audience::kOperators;
+  DAYBOOK_ASSIGN_OR_RETURN(admin->server_, http::Server::Start(std::move(more), std::move(for_operators)));
   return admin;
 }
 

@@ -13,6 +13,7 @@
 #include "daybook/app/internal/upgrade/fold_record.h"
 #include "daybook/app/internal/upgrade/upgrade_check.h"
 #include "daybook/app/internal/upgrade/waiting_work.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/rising_clock.h"
@@ -108,7 +109,7 @@ absl::Status StoredLog::OpenLogs(Logs which, store::Durability durability, const
     log.path = absl::StrCat(opened_.directory.path, "/", folders_[i]);
     log.partition = PartitionId(i);
     log.outcome_retention = options.outcome_retention;
-    log.block_cache_bytes /= folders_.size();
+    log.block_cache_bytes = daybook::internal::Budget::OfProcess().FitCache(log.block_cache_bytes) / folders_.size();
     log.stream_directory_bytes_max = options.stream_directory_bytes_max / folders_.size();
     log.durability = durability;
   }

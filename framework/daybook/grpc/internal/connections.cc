@@ -1,0 +1,122 @@
+#include "daybook/grpc/internal/connections.h"
+
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/wait.h"
+
+namespace daybook::rpc::internal {
+namespace {
+
+constexpr std::size_t kOwnConnections = 4;  // even if other servers of the process fill the share
+constexpr std::size_t kClosingMax = 8;
+constexpr int kClosingChecksMax = 100;
+constexpr absl::Duration kClosingPause = absl::Milliseconds(1);
+constexpr absl::Duration kSweepPauseMin = absl::Milliseconds(50);
+
+// Returns 0 if the descriptor is not a socket.
+ino_t SocketInode(int descriptor) {
+  struct stat status = {};
+  return fstat(descriptor, &status) == 0 && S_ISSOCK(status.st_mode) ? status.st_ino : 0;
+}
+
+}  // namespace
+
+void ConnectionUse::NoteProgress() {
+  progress_at_ns.store(absl::ToInt64Nanoseconds(MonotonicNow()), std::memory_order_relaxed);
+}
+
+bool Connections::Add(int socket, const std::string& peer) {
+  Forget(socket);  // its number is in use again
+  if (!MakeRoom()) return false;
+  const auto use = std::make_shared<ConnectionUse>();
+  use->NoteProgress();
+  sockets_.emplace(socket, Socket{socket, SocketInode(socket), peer, use, daybook::internal::Lease(files_, 1)});
+  const absl::MutexLock lock(&mu_);
+  by_peer_[peer] = use;
+  return true;
+}
+
+bool Connections::MakeRoom() {
+  AwaitClosing();
+  if (closing_.size() >= kClosingMax) return false;
+  if (!files_.HasRoom(1) && MonotonicNow() - swept_at_ >= kSweepPauseMin) ForgetClosed();
+  if (files_.HasRoom(1)) return true;
+  const absl::Duration now = MonotonicNow();
+  const auto rank = [](const Socket& socket) {
+    return std::pair(socket.use->calls > 0, socket.use->progress_at_ns.load());
+  };
+  Socket* oldest = nullptr;
+  for (auto& [descriptor, socket] : sockets_) {
+    if (socket.is_shut_down || (socket.use->calls > 0 && !IsStalled(*socket.use, now))) continue;
+    if (oldest == nullptr || rank(socket) < rank(*oldest)) oldest = &socket;
+  }
+  if (files_.used() < std::min(kOwnConnections, files_.limit())) return true;
+  if (oldest != nullptr) ShutDown(*oldest);
+  return oldest != nullptr;
+}
+
+// A flood of connections must not outpace the thread that closes the old ones.
+void Connections::AwaitClosing() {
+  for (int check = 0; closing_.size() >= kClosingMax && check < kClosingChecksMax; ++check) {
+    if (check > 0) daybook::internal::Sleep(kClosingPause);
+    for (const int descriptor : std::vector(closing_)) {
+      if (SocketInode(descriptor) != sockets_.at(descriptor).inode) Forget(descriptor);
+    }
+  }
+}
+
+bool Connections::IsStalled(const ConnectionUse& use, absl::Duration now) const {
+  return use.unread_responses > 0 && now - absl::Nanoseconds(use.progress_at_ns.load()) >= stall_timeout_;
+}
+
+void Connections::ShutDown(Socket& socket) {
+  socket.is_shut_down = true;
+  socket.file.GiveBack();
+  closing_.push_back(socket.descriptor);
+  if (SocketInode(socket.descriptor) != socket.inode) return;
+  // The copy stays the same socket, even if gRPC closes the original and its number is used again.
+  const int copy = fcntl(socket.descriptor, F_DUPFD_CLOEXEC, 0);
+  if (copy < 0) return;
+  if (SocketInode(copy) == socket.inode) shutdown(copy, SHUT_RDWR);
+  close(copy);
+}
+
+void Connections::CloseStalled() {
+  const absl::Duration now = MonotonicNow();
+  for (auto& [descriptor, socket] : sockets_) {
+    if (!socket.is_shut_down && IsStalled(*socket.use, now)) ShutDown(socket);
+  }
+}
+
+void Connections::ForgetClosed() {
+  std::vector<int> closed;
+  for (const auto& [descriptor, socket] : sockets_) {
+    if (SocketInode(descriptor) != socket.inode) closed.push_back(descriptor);
+  }
+  for (const int descriptor : closed) Forget(descriptor);
+  swept_at_ = MonotonicNow();
+}
+
+void Connections::Forget(int descriptor) {
+  const auto node = sockets_.extract(descriptor);
+  if (node.empty()) return;
+  if (node.mapped().is_shut_down) std::erase(closing_, descriptor);
+  const absl::MutexLock lock(&mu_);
+  const auto found = by_peer_.find(node.mapped().peer);
+  if (found != by_peer_.end() && found->second == node.mapped().use) by_peer_.erase(found);
+}
+
+std::shared_ptr<ConnectionUse> Connections::Find(const std::string& peer) const {
+  const absl::ReaderMutexLock lock(&mu_);
+  const auto found = by_peer_.find(peer);
+  return found == by_peer_.end() ? std::make_shared<ConnectionUse>() : found->second;
+}
+
+}  // namespace daybook::rpc::internal

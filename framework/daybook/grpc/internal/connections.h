@@ -1,0 +1,84 @@
+#ifndef DAYBOOK_GRPC_INTERNAL_CONNECTIONS_H_
+#define DAYBOOK_GRPC_INTERNAL_CONNECTIONS_H_
+
+#include <sys/types.h>
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "daybook/base/internal/budget.h"
+
+namespace daybook::rpc::internal {
+
+// What the calls of one connection hold. Thread safety: any thread.
+struct ConnectionUse {
+  void NoteProgress();
+
+  std::atomic<std::size_t> calls = 0;  // without health checks
+  std::atomic<std::size_t> streams = 0;
+  std::atomic<std::size_t> call_bytes = 0;
+  std::atomic<std::size_t> unread_responses = 0;
+  // When it was accepted, ended a call, read a response, or got its only unread one. On the monotonic clock.
+  std::atomic<std::int64_t> progress_at_ns = 0;
+};
+
+// The open connections of one server. gRPC owns their sockets, and tells nobody when it closes one. So a socket is
+// known by its inode, and is shut down instead of closed.
+//
+// Thread safety: Find and limit from any thread, and the rest from the one that accepts.
+class Connections {
+ public:
+  Connections(std::size_t connections_max, daybook::internal::Allowance& files, absl::Duration stall_timeout)
+      : files_(connections_max, &files), stall_timeout_(stall_timeout) {}
+
+  // Adds a new socket. At the limit, the longest idle connection gives way, or else one that has stopped reading.
+  // Returns false if there is neither. `peer` is spelled as by ServerContext::peer.
+  bool Add(int socket, const std::string& peer) ABSL_LOCKS_EXCLUDED(mu_);
+  // Forgets the sockets that gRPC has closed.
+  void ForgetClosed() ABSL_LOCKS_EXCLUDED(mu_);
+  // Shuts down the connections that have stopped reading.
+  void CloseStalled();
+
+  // Never null: an unknown peer gets a record of its own.
+  std::shared_ptr<ConnectionUse> Find(const std::string& peer) const ABSL_LOCKS_EXCLUDED(mu_);
+  std::size_t limit() const { return files_.limit(); }
+
+ private:
+  struct Socket {
+    int descriptor = -1;
+    ino_t inode = 0;
+    std::string peer;
+    std::shared_ptr<ConnectionUse> use;
+    daybook::internal::Lease file;
+    bool is_shut_down = false;
+  };
+
+  bool MakeRoom();
+  bool IsStalled(const ConnectionUse& use, absl::Duration now) const;
+  void ShutDown(Socket& socket);
+  void AwaitClosing();
+  void Forget(int descriptor) ABSL_LOCKS_EXCLUDED(mu_);
+
+  daybook::internal::Allowance files_;
+  const absl::Duration stall_timeout_;
+
+  // Only for the thread that accepts.
+  std::unordered_map<int, Socket> sockets_;
+  std::vector<int> closing_;  // shut down, but perhaps still open
+  absl::Duration swept_at_ = -absl::InfiniteDuration();
+
+  mutable absl::Mutex mu_;
+  std::unordered_map<std::string, std::shared_ptr<ConnectionUse>> by_peer_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace daybook::rpc::internal
+
+#endif  // DAYBOOK_GRPC_INTERNAL_CONNECTIONS_H_

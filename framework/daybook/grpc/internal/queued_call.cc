@@ -1,0 +1,107 @@
+#include "daybook/grpc/internal/queued_call.h"
+
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "daybook/base/status.h"
+#include "daybook/grpc/internal/metadata.h"
+#include "daybook/grpc/status.h"
+
+namespace daybook::rpc::internal {
+namespace {
+
+// Only the C buffer tells whether a message is compressed. It is a ByteBuffer's only member.
+grpc_byte_buffer* CoreBufferOf(::grpc::ByteBuffer& buffer) {
+  static_assert(std::is_standard_layout_v<::grpc::ByteBuffer> && sizeof buffer == sizeof(void*));
+  return *reinterpret_cast<grpc_byte_buffer**>(&buffer);
+}
+
+}  // namespace
+
+void* QueuedCall::Step::Begin() {
+  ++call_.references_;
+  return static_cast<CallQueue::Event*>(this);
+}
+
+void QueuedCall::Step::Complete(bool ok) {
+  (call_.*run_)(ok);
+  call_.Release();
+}
+
+void QueuedCall::Release() {
+  if (--references_ > 0) return;
+  CallQueue& queue = method_.queue;
+  delete this;
+  queue.RemoveCall();
+}
+
+void QueuedCall::Expect(const QueuedMethod& method) {
+  method.queue.AddCall();
+  auto* const call = new QueuedCall(method);
+  call->context_.AsyncNotifyWhenDone(call->end_.Begin());
+  method.ask(call->context_, call->request_, call->writer_, call->arrival_.Begin());
+}
+
+void QueuedCall::OnArrival(bool ok) {
+  if (!ok) {
+    references_ -= 2;  // the server has shut down, so there will be neither a Finish nor an end
+    return;
+  }
+  Expect(method_);
+  if (const absl::Status admitted = Admit(); !admitted.ok()) return Finish(ToGrpc(admitted, "daybook"));
+  std::string request = BytesOf(request_);
+  request_.Clear();
+  if (method_.method.unary) {
+    return method_.method.Serve(std::move(request), BytesCall(UnaryCall(&context_, this), &response_));
+  }
+  const absl::MutexLock lock(&starting_);
+  method_.method.stream(request, *this);
+  if (is_cancelled_ && observer_ != nullptr) observer_->OnCancel();
+}
+
+absl::Status QueuedCall::Admit() {
+  const std::string peer = context_.peer();
+  DAYBOOK_RETURN_IF_ERROR(ticket_.Admit(peer, CoreBufferOf(request_)));
+  if (!method_.guard) return absl::OkStatus();
+  return method_.guard([this](std::string_view key) { return MetadataValues(context_, key); }, peer);
+}
+
+void QueuedCall::Observe(std::shared_ptr<StreamObserver> observer) { observer_ = std::move(observer); }
+
+void QueuedCall::Write(::grpc::ByteBuffer response) {
+  refusal_ = ticket_.HoldResponse(response.Length());
+  if (refusal_.ok()) return writer_.Write(response, written_.Begin());
+  // The observer learns of the refusal as of any failed write.
+  alarm_.emplace().Set(method_.queue.get(), gpr_inf_past(GPR_CLOCK_MONOTONIC), written_.Begin());
+}
+
+void QueuedCall::OnWritten(bool ok) {
+  ticket_.ResponseWasRead();
+  observer_->OnWriteDone(ok && refusal_.ok());
+}
+
+void QueuedCall::OnEnd(bool /*ok*/) {
+  if (method_.method.unary || !context_.IsCancelled()) return;
+  const absl::MutexLock lock(&starting_);
+  is_cancelled_ = true;
+  if (observer_ != nullptr) observer_->OnCancel();
+}
+
+void QueuedCall::Finish(const ::grpc::Status& status) {
+  const bool responds = status.ok() && method_.method.unary;
+  if (responds) refusal_ = ticket_.HoldResponse(response_.Length());
+  ::grpc::ByteBuffer response;
+  response.Swap(&response_);
+  if (responds && refusal_.ok()) {
+    writer_.WriteAndFinish(response, ::grpc::WriteOptions(), status, finished_.Begin());
+  } else {
+    writer_.Finish(refusal_.ok() ? status : ToGrpc(refusal_, "daybook"), finished_.Begin());
+  }
+}
+
+// Only the queue's threads delete calls, because the queue may be destroyed as soon as the last one is gone.
+void QueuedCall::OnFinished(bool /*ok*/) { --references_; }
+
+}  // namespace daybook::rpc::internal

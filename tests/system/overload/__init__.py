@@ -1,0 +1,1 @@
+"""Overload over REST and gRPC."""

@@ -25,7 +25,7 @@ LEFT JOIN core_address home ON home.id = address_id LEFT JOIN beneficiaries_regu
 
 # These hold digits in some rows, so `plan` and `verify` ask whether they are keys.
 NOT_REFERENCES = ("core_address.floor", "core_bankaccount.account_number", "core_bankaccount.bank_identifier",
-                  "core_bankaccount.correspondent_account")
+                  "core_bankaccount.correspondent_account", "core_bank.name")
 # BOS declares all its unique values as constraints. Without a decision, `verify` also reports a value or flag that
 # happens to be unique in each source, such as a rarely used apartment number, or a single deleted beneficiary.
 MAY_REPEAT = """

@@ -17,12 +17,13 @@ using ::testing::HasSubstr;
 
 // Returns the changes that misread an event which the first release wrote, and the last one reads.
 template <class First, class... Later>
-std::string Misreads(const std::string& event) {
+std::string Misreads(const std::string& event, bool SchemaChange::*ignored = &SchemaChange::is_rename) {
   const std::vector<const google::protobuf::Descriptor*> versions = {First::descriptor(), Later::descriptor()...};
   First message;
   EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(event, &message));
   std::string found;
   for (const SchemaChange& change : FindSchemaChanges({versions.begin(), versions.end() - 1}, *versions.back())) {
+    if (ignored != nullptr && change.*ignored) continue;
     if (!change.misreads || !IsAffected(change, *versions.front(), message.SerializeAsString())) continue;
     found += change.name + " " + change.text + "\n";
   }
@@ -31,8 +32,14 @@ std::string Misreads(const std::string& event) {
 
 constexpr char kBoth[] = "a: 'x' b: 'y'";
 
-TEST(SchemaChangesTest, RenamedRemovedAndRestoredFieldsAreNotMisread) {
-  EXPECT_EQ((Misreads<c::AB, c::XY>(kBoth)), "");
+TEST(SchemaChangesTest, ARenamedFieldMayBeRepurposed) {
+  EXPECT_THAT((Misreads<c::AB, c::XY>(kBoth, nullptr)), HasSubstr("AB.a is renamed to x"));
+  EXPECT_THAT((Misreads<c::Kinds, c::NewKind>("k: P", nullptr)), HasSubstr("Kinds.P is renamed to S"));
+  EXPECT_EQ((Misreads<c::AB, c::XY>("", nullptr)), "");
+  EXPECT_EQ((Misreads<c::AB, c::XY, c::XY>(kBoth, nullptr)), "");
+}
+
+TEST(SchemaChangesTest, RemovedAndRestoredFieldsAreNotMisread) {
   EXPECT_EQ((Misreads<c::AB, c::A>(kBoth)), "");
   EXPECT_EQ((Misreads<c::AB, c::A, c::AB>(kBoth)), "");
 }

@@ -78,7 +78,8 @@ absl::StatusOr<std::set<std::string>> FindMisreadRows(const v1::StoredSchemas& s
       const Descriptor* const reader = find(last, type);
       if (reader == nullptr || earlier.empty()) continue;
       for (const auto& change : FindSchemaChanges(earlier, *reader)) {
-        if (change.misreads) changes.insert(absl::StrCat(change.name, " ", change.text));
+        // A replay tells whether a renamed field has another meaning.
+        if (change.misreads && !change.is_rename) changes.insert(absl::StrCat(change.name, " ", change.text));
       }
     }
   }

@@ -72,8 +72,12 @@ std::optional<SchemaChange> CompareNames(const Item& written, const Item& last, 
     return Misread(last, absl::StrCat("would be read as ", same_number->name(), ", which had another number than ",
                                       number, ". Give both their numbers back"));
   }
-  return SchemaChange{std::string(last.full_name()),
-                      absl::StrCat("is renamed to ", same_number->name(), ", which changes JSON")};
+  SchemaChange renamed = Misread(
+      last, absl::StrCat("is renamed to ", same_number->name(),
+                         ", which would give its values another meaning. For a new meaning, reserve the number ",
+                         number, " and use a new one. Accept the change only if it means the same as before"));
+  renamed.is_rename = true;
+  return renamed;
 }
 
 // Returns the largest value that all plain varint types of at least this size read alike; 0 for other types.

@@ -13,9 +13,10 @@
 namespace daybook::app::internal {
 
 struct SchemaChange {
-  std::string name;       // the full name of the field or enum value, before the change
-  std::string text;       // continues the name: "is renumbered from 1 to 2. Give it its number back"
-  bool misreads = false;  // otherwise it is a warning
+  std::string name;        // the full name of the field or enum value, before the change
+  std::string text;        // continues the name: "is renumbered from 1 to 2. Give it its number back"
+  bool misreads = false;   // otherwise it is a warning
+  bool is_rename = false;  // it misreads only if the meaning has changed too
 
   // The bytes that it concerns: a field of a message of the writer's schema.
   const google::protobuf::Descriptor* message = nullptr;  // null = all bytes

@@ -186,12 +186,20 @@ bool ListsAllEvents(const std::vector<AggregatePart>& aggregates) {
   return std::ranges::none_of(aggregates, [](const AggregatePart& aggregate) { return aggregate.events.empty(); });
 }
 
-v1::StoredSchemas WarnOfUnchecked(const absl::Status& why, v1::StoredSchemas replacement) {
-  Log(LogLevel::kWarning,
-      "the stored schemas cannot be read, so this start is not checked against them. If this release changes a "
-      "schema, stop it, and restore schemas.binpb from a backup",
-      {{"error", why.ToString()}});
-  return replacement;
+absl::Status AcceptUnchecked(const std::vector<std::string>& accepted, const std::string& why) {
+  if (std::ranges::count(accepted, "unchecked") > 0) return absl::OkStatus();
+  return WithReason(absl::FailedPreconditionError(
+                        absl::StrCat("this program cannot be compared with the schemas of the events, because ", why,
+                                     ". If it is the release that wrote them, start once with "
+                                     "--accept_schema_changes=unchecked")),
+                    "SCHEMA_INCOMPATIBLE");
+}
+
+absl::StatusOr<std::optional<v1::StoredSchemas>> ReplaceUnreadable(const SchemaCheck& check, const absl::Status& why,
+                                                                   v1::StoredSchemas replacement) {
+  DAYBOOK_RETURN_IF_ERROR(AcceptUnchecked(check.accepted, absl::StrCat(codec::kSchemasFile, " cannot be read (",
+                                                                       why.message(), "). Restore it from a backup")));
+  return std::optional(std::move(replacement));
 }
 
 // A log that cannot be reached keeps its find_end, and the new version is taken to begin with the previous one.
@@ -221,13 +229,13 @@ absl::StatusOr<std::optional<v1::StoredSchemas>> WithCheckedVersion(const std::v
   }
   v1::StoredSchemas first;  // its version stands for everything before it
   *first.add_versions() = program;
-  if (!stored.ok()) return WarnOfUnchecked(stored.status(), std::move(first));
+  if (!stored.ok()) return ReplaceUnreadable(check, stored.status(), std::move(first));
   if (stored->versions().empty()) return first;
   v1::SchemaVersion& added = *stored->add_versions() = program;
   const SchemaCheck resolved = WithEnds(check, stored->versions(stored->versions_size() - 2));
   for (const SchemaCheck::Log& log : resolved.logs) added.add_log_ends(log.end.value());
   const absl::StatusOr<std::vector<ParsedVersion>> versions = ParseVersions(*stored);
-  if (!versions.ok()) return WarnOfUnchecked(versions.status(), std::move(first));
+  if (!versions.ok()) return ReplaceUnreadable(check, versions.status(), std::move(first));
   DAYBOOK_RETURN_IF_ERROR(CompareVersions(*versions, resolved));
   return *std::move(stored);
 }
@@ -241,11 +249,10 @@ absl::Status CheckSchemas(const std::vector<AggregatePart>& aggregates, const Sc
 absl::Status CheckAndRecordSchemas(const std::vector<AggregatePart>& aggregates, const SchemaCheck& check) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<v1::StoredSchemas> changed, WithCheckedVersion(aggregates, check));
   if (changed) {
-    const absl::Status written = codec::internal::WriteStoredSchemas(SchemasPathOf(check.data_dir), *changed);
-    if (written.ok()) return written;
-    Log(LogLevel::kWarning, "the schemas cannot be stored, so the next start is not checked against them",
-        {{"error", written.ToString()}});
-  } else if (!check.accepted.empty()) {
+    return Annotate(codec::internal::WriteStoredSchemas(SchemasPathOf(check.data_dir), *changed),
+                    "the schemas cannot be stored; check the disk and the folder's rights");
+  }
+  if (!check.accepted.empty()) {
     Log(LogLevel::kWarning, "remove --accept_schema_changes after this start, because it would hide a later change");
   }
   return absl::OkStatus();
@@ -285,9 +292,7 @@ absl::Status CheckAgainstWriters(const SchemaReader& reader, const SchemaHistory
   *all.add_versions() = SchemaVersionOf(reader.aggregates);
   const absl::StatusOr<std::vector<ParsedVersion>> versions = ParseVersions(all);
   if (!are_whole || !versions.ok()) {
-    Log(LogLevel::kWarning, "the writers' schemas are damaged, so this program is not checked against them",
-        {{"source", source}});
-    return absl::OkStatus();
+    return AcceptUnchecked(reader.accepted, "those in " + source + " are damaged");
   }
   std::vector<Suspect> suspects;
   for (std::size_t i = 0; i < writers.size(); ++i) {

@@ -1,6 +1,7 @@
 #include "daybook/postgres/database.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <set>
 
 #include "absl/strings/ascii.h"
@@ -9,6 +10,7 @@
 #include "daybook/app/app.h"
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/internal/engine/peer_channel.h"
+#include "daybook/app/internal/upgrade/upgrade_check.h"
 #include "daybook/app/internal/upgrade/upgrade_planner.h"
 #include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
@@ -17,6 +19,7 @@
 #include "daybook/postgres/internal/row_security.h"
 #include "daybook/postgres/internal/state_rows.h"
 #include "daybook/projection/internal/external_model.h"
+#include "daybook/projection/internal/model_marks.h"
 
 namespace daybook::postgres {
 namespace {
@@ -121,10 +124,27 @@ absl::Status PlanModel(const DatabaseOptions& options, const std::string& name, 
     out.push_back({Finding::Action::kWarn,
                    subject + " has no record of its fold, so its rows are adopted. Rebuild it if Evolve has changed"});
   }
-  if (HasChangedSchemaSql(schema, definition)) {
-    out.push_back({Finding::Action::kWarn, subject + " has another kSchema: give it a new name, or rebuild it"});
+  if (const absl::Status same = record.CheckSchemaSql(schema, definition); !same.ok()) {
+    out.push_back({Finding::Action::kRefuse,
+                   absl::StrCat(subject, ": ", same.message(), ". ", internal::RebuildAdvice(name)),
+                   "SCHEMA_INCOMPATIBLE"});
   }
   return absl::OkStatus();
+}
+
+// A database that does not respond at once must not delay the start. Its read models stop when they connect.
+absl::Status RefuseChangedSchemas(DatabaseOptions options, const std::string& service,
+                                  const std::vector<Definition>& definitions, const ServiceParts& parts,
+                                  const std::string& data_dir) {
+  options.query_timeout = absl::Milliseconds(300);
+  Findings findings;
+  for (const Definition& definition : definitions) {
+    std::error_code error;
+    if (std::filesystem::exists(projection::internal::RebuildRequestFile(data_dir, definition.name), error)) continue;
+    if (!PlanModel(options, internal::SchemaOf(service, definition.name), definition, parts, findings).ok()) break;
+  }
+  std::erase_if(findings, [](const Finding& finding) { return finding.action != Finding::Action::kRefuse; });
+  return app::internal::Enforce(findings);
 }
 
 }  // namespace
@@ -226,6 +246,7 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
   }
 
   absl::Status AddModels(const DatabaseOptions& options, const ServiceParts& parts, app::Engine& engine) {
+    DAYBOOK_RETURN_IF_ERROR(RefuseChangedSchemas(options, service_, definitions_, parts, engine.directory().path));
     std::vector<std::string> replaced = parts.replaced_models;
     std::erase_if(replaced, [this](const std::string& name) { return IsDeclared(name); });  // it was embedded before
     for (const Definition& definition : definitions_) {

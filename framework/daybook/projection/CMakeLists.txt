@@ -4,7 +4,7 @@ daybook_module(projection
           internal/keys.h internal/typed_body.h
   SOURCES internal/checkpoint.cc internal/fold_table.cc internal/large_values.cc internal/model_marks.cc
           internal/index_writer.cc internal/parked_events.cc internal/row_index.cc internal/term_merge.cc
-          internal/word_index.cc
+          internal/word_index.cc internal/replay.cc internal/row_digest.cc
           internal/model_tables.cc internal/rebuilds.cc internal/spare_build.cc internal/stored_state.cc
           internal/pieces.cc internal/progress_board.cc internal/staged_writer.cc internal/versions.cc
           internal/worker.cc internal/worker_parked.cc
@@ -19,7 +19,7 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(projection_test
     SOURCES tests/follower_test.cc tests/format_test.cc tests/large_values_test.cc tests/pacing_test.cc
             tests/parking_test.cc tests/power_loss_test.cc tests/projector_test.cc tests/read_model_faults_test.cc
-            tests/rebuilds_test.cc tests/word_index_test.cc
+            tests/rebuilds_test.cc tests/replay_test.cc tests/word_index_test.cc
             tests/several_logs_test.cc tests/staged_writer_test.cc tests/states_test.cc tests/versions_test.cc
     DEPS daybook::projection daybook::rocks daybook::testing daybook::testing_faults daybook::testing_store
          daybook_projection_test_proto daybook_test_proto absl::synchronization)

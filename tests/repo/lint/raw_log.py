@@ -14,6 +14,7 @@ CALLERS = {
     "app/internal/engine/engine_core.*": "it creates the filtered views",
     "app/internal/engine/log_readers.cc": "it reads no events",
     "app/internal/engine/ticker.cc": "ticks have no personal values",
+    "app/internal/upgrade/fold_watch.cc": "it only looks up and adds tags",
     "app/internal/upgrade/placement_guard.cc": "it reads no payloads",
     "app/internal/upgrade/waiting_work.cc": "it reports only names and types",
     "app/internal/api/creation.cc": "it only compares a command with its first use",

@@ -132,8 +132,12 @@ std::optional<Difference> CompareEntries(const Entries& stored, const Entries& o
   }
   if (!stored.contains("wrong")) return std::nullopt;
   return Difference{.kind = Kind::kFold,
-                    .why = "stored states of " + stored.at("wrong") + " differ from this program's fold",
+                    .why = "the rows differ from what this program makes of the events of " + stored.at("wrong"),
                     .is_urgent = true};
+}
+
+bool HasChangedSchemaSql(const Schema& schema, const Definition& definition) {
+  return schema.comment.starts_with(kCommentStart) && schema.comment != CommentOf(definition);
 }
 
 void OutdateOtherBuilds(const Entries& stored, Entries& out) {
@@ -148,7 +152,8 @@ absl::StatusOr<FoldRecord> FoldRecord::Read(Connection& database, const Schema& 
   record.table_ = schema.quoted + "." + Quote(kTable);
   record.exists_ = schema.CanRead(kTable);
   if (!record.exists_) return record;
-  DAYBOOK_ASSIGN_OR_RETURN(const Result rows, database.Query("SELECT name, value FROM " + record.table_));
+  DAYBOOK_ASSIGN_OR_RETURN(const Result rows, database.Query("SELECT name, value FROM " + record.table_ +
+                                                             " WHERE name NOT LIKE 'witness %'"));
   for (int row = 0; row < rows.rows(); ++row) record.entries_.emplace(rows.text(row, 0), rows.text(row, 1));
   return record;
 }
@@ -186,9 +191,8 @@ absl::Status FoldRecord::Store(Connection& database, const Entries& entries) {
 absl::Status FoldRecord::Join(Connection& database, const Schema& schema, const Tables& tables) {
   if (!exists_) {
     if (!schema.may_create || schema.Has(kTable)) {
-      Log(LogLevel::kWarning, "a changed fold cannot be noticed: grant the rights to create and write this table",
-          {{"table", table_}});
-      return absl::OkStatus();
+      return absl::FailedPreconditionError(
+          "a changed program could not be noticed: grant the rights to create, read and write the table " + table_);
     }
     DAYBOOK_RETURN_IF_ERROR(
         database.Script("CREATE TABLE " + table_ + " (name text PRIMARY KEY, value text NOT NULL)"));
@@ -197,8 +201,17 @@ absl::Status FoldRecord::Join(Connection& database, const Schema& schema, const 
   return Store(database, DescribeTables(tables));
 }
 
-absl::Status FoldRecord::AddWriter(Connection& database) {
-  return exists_ ? Store(database, {{OwnBuild(), ""}}) : absl::OkStatus();
+absl::Status FoldRecord::CheckSchemaSql(const Schema& schema, const Definition& definition) const {
+  const std::string recorded = Lookup(entries_, "schema");  // only a schema's owner can write its comment
+  if (!HasChangedSchemaSql(schema, definition) && (recorded.empty() || recorded == CommentOf(definition)))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "its tables were created with another kSchema, which runs only once. Undo the change, or give the read model a "
+      "new name");
+}
+
+absl::Status FoldRecord::AddWriter(Connection& database, const Definition& definition) {
+  return Store(database, {{OwnBuild(), ""}, {"schema", CommentOf(definition)}});
 }
 
 absl::Status FoldRecord::Inherit(Connection& database, const FoldRecord& old, Difference::Kind cause) {
@@ -266,10 +279,6 @@ std::string CommentOf(const Definition& definition) {
   std::string sql = definition.schema_sql;
   std::erase_if(sql, [](unsigned char letter) { return absl::ascii_isspace(letter); });
   return absl::StrCat(kCommentStart, definition.name, ", kSchema ", absl::Hex(Hash64(sql)));
-}
-
-bool HasChangedSchemaSql(const Schema& schema, const Definition& definition) {
-  return schema.comment.starts_with(kCommentStart) && schema.comment != CommentOf(definition);
 }
 
 absl::StatusOr<RebuildMethod> PlanRebuild(Connection& database, const Schema& schema, const Definition& definition,

@@ -46,8 +46,10 @@ class FoldRecord {
 
   // Adds this program's folds and fields, and creates the table if it may. Precondition: there is no difference.
   absl::Status Join(Connection& database, const Schema& schema, const Tables& tables);
-  // Notes that this build may write rows.
-  absl::Status AddWriter(Connection& database);
+  // kFailedPrecondition: the tables were created with another kSchema.
+  absl::Status CheckSchemaSql(const Schema& schema, const Definition& definition) const;
+  // Notes that this build may write rows, and its kSchema.
+  absl::Status AddWriter(Connection& database, const Definition& definition);
   // Carries over what outlives a rebuild.
   absl::Status Inherit(Connection& database, const FoldRecord& old, Difference::Kind cause);
   // Makes Compare report a difference to all writers.
@@ -83,7 +85,6 @@ class FoldRecord {
 
 // Returns the comment of a read model's schema, which reveals a changed kSchema.
 std::string CommentOf(const Definition& definition);
-bool HasChangedSchemaSql(const Schema& schema, const Definition& definition);
 
 enum class RebuildMethod : std::uint8_t { kTruncate, kRecreate };
 

@@ -104,6 +104,8 @@ class Model final : public projection::internal::ExternalModel {
 
   // These are in model_rebuild.cc.
   const StateTable* TableOf(std::string_view category) const;
+  // Like RebuildWrong, but also without a table of this category.
+  absl::Status MarkWrong(const std::string& category, const std::string& program);
   // Returns the programs that have corrected the folds of its states, by category, as the data directory records them.
   FoldRecord::Entries Corrections() const;
   // Marks the tables as wrong if they are older than such a correction.

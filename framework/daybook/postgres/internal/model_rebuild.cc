@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/upgrade/fold_record.h"
+#include "daybook/app/internal/upgrade/upgrade_check.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
@@ -46,7 +47,10 @@ absl::StatusOr<bool> Model::HasOtherState(const StreamId& stream, const projecti
 }
 
 absl::Status Model::RebuildWrong(const std::string& category, const std::string& program) {
-  if (TableOf(category) == nullptr) return absl::OkStatus();
+  return TableOf(category) == nullptr ? absl::OkStatus() : MarkWrong(category, program);
+}
+
+absl::Status Model::MarkWrong(const std::string& category, const std::string& program) {
   DAYBOOK_ASSIGN_OR_RETURN(Connection database,
                            Connection::OpenBriefly(options_.database, {kCheckName}, kCheckSilenceMax));
   const auto mark = [&]() -> absl::Status {
@@ -65,16 +69,20 @@ absl::Status Model::RebuildWrong(const std::string& category, const std::string&
 
 absl::Status Model::SampleOnce(absl::FunctionRef<absl::Status(const std::string&)> sample) {
   sample_database_.reset();
-  if (!needs_sample_ || rows_ != Rows::kComparable || translator_->tables().empty()) return absl::OkStatus();
+  if (rows_ == Rows::kUnchecked) return absl::UnavailableError("the tables have not been compared with the log yet");
+  if (!needs_sample_ || rows_ != Rows::kComparable) return absl::OkStatus();
   const auto connect = [this] { return Connection::OpenBriefly(options_.database, {kCheckName}, kCheckSilenceMax); };
   FoldRecord record;
-  {  // the sample opens a connection of its own
+  std::string changed;  // the category of an event with other statements
+  {                     // the sample opens a connection of its own
     DAYBOOK_ASSIGN_OR_RETURN(Connection database, connect());
     DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, schema_));
     DAYBOOK_ASSIGN_OR_RETURN(record, FoldRecord::Read(database, schema));
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_begun, record.BeginSample(database));
     if (!has_begun) return absl::OkStatus();
+    DAYBOOK_ASSIGN_OR_RETURN(changed, translator_->FindOtherStatements(database));
   }
+  if (!changed.empty()) DAYBOOK_RETURN_IF_ERROR(MarkWrong(changed, app::internal::ProgramId()));
   for (const StateTable* const table : translator_->tables())
     DAYBOOK_RETURN_IF_ERROR(sample(table->aggregate().category));
   sample_database_.reset();

@@ -73,11 +73,10 @@ absl::Status Model::OpenTables(Connection& database, const Schema& schema) {
   if (is_same && difference_ && difference_->kind == Difference::Kind::kErasure) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(record_, FoldRecord::Read(database, schema));
   DAYBOOK_ASSIGN_OR_RETURN(difference_, record_.Compare(database, translator_->tables()));
+  const absl::Status has_same_sql = record_.CheckSchemaSql(schema, options_.definition);
+  if (difference_ && !has_same_sql.ok()) difference_->kind = Difference::Kind::kColumns;  // so that kSchema runs again
   if (difference_) return absl::OkStatus();
-  if (HasChangedSchemaSql(schema, options_.definition)) {
-    Log(LogLevel::kWarning, "kSchema has changed, but it runs only once: give the read model a new name, or rebuild it",
-        {{"projection", options_.definition.name}});
-  }
+  DAYBOOK_RETURN_IF_ERROR(has_same_sql);
   if (!engine_.has_external_events()) {
     DAYBOOK_RETURN_IF_ERROR(JoinTables(database));
     return RepeatCorrections(database, stored);
@@ -93,7 +92,7 @@ absl::Status Model::JoinTables(Connection& database) {
   DAYBOOK_RETURN_IF_ERROR(sweeps_.Prepare(database, schema));
   DAYBOOK_ASSIGN_OR_RETURN(record_, FoldRecord::Read(database, schema));
   DAYBOOK_RETURN_IF_ERROR(record_.Join(database, schema, translator_->tables()));
-  return engine_.has_external_events() ? absl::OkStatus() : record_.AddWriter(database);
+  return engine_.has_external_events() ? absl::OkStatus() : record_.AddWriter(database, options_.definition);
 }
 
 }  // namespace daybook::postgres::internal

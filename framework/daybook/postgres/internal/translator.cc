@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/engine/engine_core.h"
+#include "daybook/app/internal/upgrade/fold_sample.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
@@ -79,7 +80,7 @@ std::vector<Command> SplitIntoCommands(std::span<const store::EventView> events)
 
 absl::StatusOr<std::unique_ptr<Translator>> Translator::Make(const Definition& definition, std::string_view schema,
                                                              app::Engine& engine) {
-  std::unique_ptr<Translator> made(new Translator(engine));
+  std::unique_ptr<Translator> made(new Translator(schema, engine));
   made->parking_key_ = definition.parking_key;
   for (const Definition::Input& declared : definition.inputs) {
     const auto aggregate =
@@ -126,6 +127,7 @@ void Translator::Reset() {
   states_.clear();
   changed_.clear();
   cache_bytes_ = 0;
+  witnesses_.Reset();
 }
 
 absl::Status Translator::LoadStates(Connection& database, PartitionId partition, std::span<const Command> commands) {
@@ -201,24 +203,55 @@ absl::Status Translator::LoadStatesOf(const Input& input, Connection& database, 
 absl::Status Translator::TranslateOne(PartitionId partition, Command command, Scope scope,
                                       std::vector<Statement>& out) {
   CollectedSql sql;
-  const auto partitions = static_cast<std::uint32_t>(engine_.partitions().size());
   for (const store::EventView& event : command) {
     const Input* const input = InputOf(event);
     if (input == nullptr) continue;
     if (input->table != nullptr && scope != Scope::kStatements)
       DAYBOOK_RETURN_IF_ERROR(Evolve(*input, partition, event));
     if (!input->handler || scope == Scope::kStateRows) continue;
-    const auto handle = [&]() -> absl::Status {
-      DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, metadata_));
-      const StreamId stream = StreamOf(event);
-      return input->handler({event, stream, event.revision, event.position, partition, metadata_, partitions}, sql);
-    };
-    DAYBOOK_RETURN_IF_ERROR(Guarded("the projection", handle));
+    const std::size_t earlier = sql.statements.size();
+    DAYBOOK_RETURN_IF_ERROR(Handle(*input, partition, event, metadata_, sql));
     DAYBOOK_RETURN_IF_ERROR(sql.status);
+    if (auto witness = witnesses_.Note(partition, event, std::span(sql.statements).subspan(earlier)))
+      Append(*std::move(witness), out);
   }
   if (!sql.statements.empty()) WriteChangedStates(out);
   for (Statement& statement : sql.statements) Append(std::move(statement), out);
   return absl::OkStatus();
+}
+
+absl::Status Translator::Handle(const Input& input, PartitionId partition, const store::EventView& event,
+                                EventMetadata& metadata, Sql& sql) const {
+  const auto partitions = static_cast<std::uint32_t>(engine_.partitions().size());
+  return Guarded("the projection", [&]() -> absl::Status {
+    DAYBOOK_RETURN_IF_ERROR(codec::DecodeEnvelopeInto(event.envelope, metadata));
+    const StreamId stream = StreamOf(event);
+    return input.handler({event, stream, event.revision, event.position, partition, metadata, partitions}, sql);
+  });
+}
+
+absl::StatusOr<std::string> Translator::FindOtherStatements(Connection& database) const {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Witness> witnesses, witnesses_.Read(database));
+  for (const auto& [place, hash] : witnesses) {
+    if (place.partition.value() >= engine_.partitions().size()) continue;
+    store::EventStore& log = engine_.log(place.partition);
+    const auto cursor = log.ReadAll(place.position);
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_there, cursor->Next());
+    if (!is_there) return absl::UnavailableError("the log is behind the tables");
+    const store::EventView& event = cursor->event();
+    const Input* const input = InputOf(event);
+    CollectedSql sql;
+    EventMetadata metadata;
+    if (input != nullptr && input->handler) sql.status.Update(Handle(*input, place.partition, event, metadata, sql));
+    if (sql.status.ok() && Witness::HashOf(sql.statements) == hash) continue;
+    const StreamId stream = StreamOf(event);
+    const auto aggregate =
+        std::ranges::find(engine_.aggregates(), stream.category(), &app::internal::AggregatePart::category);
+    if (aggregate == engine_.aggregates().end()) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, app::internal::HasErasure(log, stream, aggregate->upcasters));
+    if (!is_erased) return aggregate->category;
+  }
+  return "";
 }
 
 absl::Status Translator::Evolve(const Input& input, PartitionId partition, const store::EventView& event) {

@@ -16,6 +16,7 @@
 #include "daybook/postgres/internal/connection.h"
 #include "daybook/postgres/internal/definition.h"
 #include "daybook/postgres/internal/state_table.h"
+#include "daybook/postgres/internal/witnesses.h"
 
 namespace daybook::postgres::internal {
 
@@ -30,7 +31,7 @@ bool ContinuesPart(std::string_view part_envelope, const store::EventView& next)
 // Turns commands into a projection's statements. Nearby changes of a state are written once, unless one of the
 // projection's own statements comes in between.
 //
-// Thread safety: one thread at a time; tables and Reads from any thread.
+// Thread safety: one thread at a time; tables, Reads and FindOtherStatements from any thread.
 class Translator {
  public:
   enum class Scope : std::uint8_t { kAll, kStateRows, kStatements };
@@ -51,6 +52,8 @@ class Translator {
   absl::Status LoadStates(Connection& database, PartitionId partition, std::span<const Command> commands);
   // Adds the statements to the connection's pipeline. Call Reset unless they are committed.
   absl::Status Translate(Connection& database, PartitionId partition, std::span<const Command> commands, Scope scope);
+  // Returns the category of an event of which this program makes other statements than its witness says, or "".
+  absl::StatusOr<std::string> FindOtherStatements(Connection& database) const;
   // Forgets all states.
   void Reset();
 
@@ -70,13 +73,15 @@ class Translator {
     bool is_changed = false;
   };
 
-  explicit Translator(app::Engine& engine) : engine_(engine) {}
+  Translator(std::string_view schema, app::Engine& engine) : engine_(engine), witnesses_(schema) {}
 
   const Input* InputOf(const store::EventView& event) const;
   State& StateOf(const Input& input, std::string_view stream);
   absl::Status LoadStatesOf(const Input& input, Connection& database, PartitionId partition,
                             std::span<const Command> commands);
   absl::Status TranslateOne(PartitionId partition, Command command, Scope scope, std::vector<Statement>& out);
+  absl::Status Handle(const Input& input, PartitionId partition, const store::EventView& event, EventMetadata& metadata,
+                      Sql& sql) const;
   absl::Status Evolve(const Input& input, PartitionId partition, const store::EventView& event);
   absl::Status ReplayUpTo(PartitionId partition, const store::EventView& event, State& state);
   void WriteChangedStates(std::vector<Statement>& out);
@@ -88,6 +93,7 @@ class Translator {
   std::vector<Input> inputs_;
   decltype(Definition::parking_key) parking_key_;
 
+  Witnesses witnesses_;
   StringMap<std::unique_ptr<State>> states_;  // by stream
   std::vector<State*> changed_;
   std::size_t cache_bytes_ = 0;

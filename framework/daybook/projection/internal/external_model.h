@@ -118,6 +118,7 @@ class ExternalModel {
   }
   // Calls `sample` with each category whose states it stores, unless the rows record that this build has sampled them.
   // A restore of the database removes that record. It does not block if there is nothing to do.
+  // kUnavailable: that is not known yet.
   virtual absl::Status SampleOnce(absl::FunctionRef<absl::Status(const std::string&)> sample) = 0;
 
   // These are the methods of ProjectionRunner, with effect on all instances.

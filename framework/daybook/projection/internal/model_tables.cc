@@ -48,6 +48,15 @@ absl::Status DropIfPresent(store::KeyValue& models, std::string_view table) {
   return HasTable(models, table) ? models.DropTable(table) : absl::OkStatus();
 }
 
+absl::StatusOr<std::shared_ptr<const ModelTable>> OpenNamedTable(store::KeyValue& models, const std::string& name) {
+  auto table = std::make_shared<ModelTable>();
+  DAYBOOK_ASSIGN_OR_RETURN(table->id, models.OpenTable(name));
+  // Damage here stops only this model, when its runner starts.
+  const std::string generation = OwnRowOf(models, name, kGenerationKey).value_or("");
+  if (generation.size() == sizeof(std::uint64_t)) table->generation = ReadBigEndian64(generation.data());
+  return table;
+}
+
 // It is random, because a counter would repeat after a restore, and on other instances.
 std::uint64_t StageGeneration(store::TableId table, store::WriteBatch& batch) {
   const std::string bytes = daybook::internal::RandomBytes(sizeof(std::uint64_t));
@@ -92,12 +101,13 @@ absl::StatusOr<std::vector<std::string>> StoredModelNames(store::KeyValue& model
 
 absl::StatusOr<std::shared_ptr<const ModelTable>> OpenLiveTable(store::KeyValue& models, std::string_view model) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::string name, LiveTableOf(models, model));
-  auto table = std::make_shared<ModelTable>();
-  DAYBOOK_ASSIGN_OR_RETURN(table->id, models.OpenTable(name));
-  // Damage here stops only this model, when its runner starts.
-  const std::string generation = OwnRowOf(models, name, kGenerationKey).value_or("");
-  if (generation.size() == sizeof(std::uint64_t)) table->generation = ReadBigEndian64(generation.data());
-  return table;
+  return OpenNamedTable(models, name);
+}
+
+absl::StatusOr<std::shared_ptr<const ModelTable>> OpenSpareTable(store::KeyValue& models, std::string_view model) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::string name, SpareTableOf(models, model));
+  if (!HasTable(models, name)) return std::shared_ptr<const ModelTable>();
+  return OpenNamedTable(models, name);
 }
 
 absl::StatusOr<std::shared_ptr<const ModelTable>> CreateSpareTable(store::KeyValue& models, std::string_view model) {

@@ -68,6 +68,8 @@ absl::StatusOr<std::string> LiveTableOf(store::KeyValue& models, std::string_vie
 absl::StatusOr<std::vector<std::string>> StoredModelNames(store::KeyValue& models);
 
 absl::StatusOr<std::shared_ptr<const ModelTable>> OpenLiveTable(store::KeyValue& models, std::string_view model);
+// Returns null if there is none.
+absl::StatusOr<std::shared_ptr<const ModelTable>> OpenSpareTable(store::KeyValue& models, std::string_view model);
 // Replaces the spare table with an empty one of a new generation.
 absl::StatusOr<std::shared_ptr<const ModelTable>> CreateSpareTable(store::KeyValue& models, std::string_view model);
 // Durably exchanges the roles of both tables.

@@ -1,8 +1,11 @@
 #ifndef DAYBOOK_PROJECTION_INTERNAL_PARKED_ERASURES_H_
 #define DAYBOOK_PROJECTION_INTERNAL_PARKED_ERASURES_H_
 
+#include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "daybook/projection/projector.h"
 
@@ -14,6 +17,10 @@ void DeclareErasingType(ProjectionRunner& runner, const std::string& type);
 
 // Like ProjectionRunner::IsParked, but for this very version, even if it is not served. From any thread.
 bool IsParkedInVersion(const ProjectionRunner& runner, std::string_view version, std::string_view stream_key);
+
+// Returns the keys of the streams whose events the served version has parked; nullopt if there are more than `limit`.
+std::optional<std::vector<std::string>> ParkedStreamKeys(const ProjectionRunner& runner, std::string_view model,
+                                                         std::size_t limit);
 
 }  // namespace daybook::projection::internal
 

@@ -231,6 +231,14 @@ bool ParkedEvents::HasStreamKey(std::string_view stream_key) const {
   return streams_.contains(stream_key);
 }
 
+std::optional<std::vector<std::string>> ParkedEvents::StreamKeys(std::size_t limit) const {
+  absl::MutexLock lock(&mu_);
+  if (streams_.size() > limit) return std::nullopt;
+  std::vector<std::string> keys;
+  for (const auto& [key, events] : streams_) keys.push_back(key);
+  return keys;
+}
+
 ParkedCount ParkedEvents::Count() const {
   ParkedCount count;
   if (empty()) return count;

@@ -74,6 +74,8 @@ class ParkedEvents {
   bool Has(Position position) const;
   // Whether an event of a stream with this key (the part behind the category) is parked.
   bool HasStreamKey(std::string_view stream_key) const;
+  // Returns those keys; nullopt if there are more than `limit`.
+  std::optional<std::vector<std::string>> StreamKeys(std::size_t limit) const;
   ParkedCount Count() const;
   std::vector<std::string> Keys() const;
   // 0: nothing is parked of `key`.

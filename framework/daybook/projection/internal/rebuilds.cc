@@ -11,6 +11,7 @@
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/model_tables.h"
 #include "daybook/projection/internal/projector_impl.h"
+#include "daybook/projection/internal/replay.h"
 #include "daybook/projection/internal/spare_build.h"
 #include "daybook/projection/internal/stored_state.h"
 
@@ -40,13 +41,18 @@ struct Rebuilds::Job {
   Worker& worker;
   const std::size_t number;  // of the worker
   const std::string name;
-  std::map<std::string, std::string> own_rows;
+  OwnRows own_rows;
   std::atomic<bool> is_outdated = false;
+  std::atomic<bool> is_own = false;  // this process has written all rows
 
   // Under mu_.
   bool is_requested = false;
   bool is_running = false;  // its thread will look at is_requested again
   bool has_spare = false;
+  std::optional<std::stop_source> replay;  // while a replay uses the spare table
+  bool has_yielded = false;
+  bool is_yielding = false;
+  bool has_replayed = false;  // the next build continues with the spare table
   std::shared_ptr<const SpareBuild> build;
   absl::Status error;
 
@@ -130,7 +136,13 @@ absl::Status Rebuilds::Start(std::string_view model) {
   job.takes_requests = true;
   DAYBOOK_ASSIGN_OR_RETURN(const auto request, runner_.models.Get(job.worker.slot()->Get()->id, kRebuildKey));
   if (request == kRowsAreWrong) MarkWrong(job);
-  if (forbidden_.ok()) DAYBOOK_RETURN_IF_ERROR(DropSpareTable(runner_.models, model));
+  const bool resumes_replay = !request && !job.is_outdated && Replay::HasBegun(runner_.models, model);
+  if (forbidden_.ok() && !resumes_replay) DAYBOOK_RETURN_IF_ERROR(DropSpareTable(runner_.models, model));
+  job.is_own = !runner_.models.Get(job.worker.slot()->Get()->id, kCheckpointKey).value_or("").has_value();
+  if (resumes_replay) {
+    const absl::MutexLock lock(&mu_);
+    job.has_spare = true;
+  }
   if (!job.is_outdated) runner_.StartWorker(job.number);
   if (!request && !job.is_outdated) return absl::OkStatus();
   const absl::Status possible = CheckPossible(model);
@@ -145,6 +157,11 @@ void Rebuilds::Stop(std::string_view model) {
   const absl::MutexLock control(&control_mu_);
   job.takes_requests = false;
   job.thread = {};
+  const auto has_no_replay = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) { return !job.replay; };
+  const absl::MutexLock lock(&mu_);
+  if (job.replay) job.replay->request_stop();
+  mu_.Await(absl::Condition(&has_no_replay));
+  job.has_spare = false;  // the runner ends, or drops the model
 }
 
 absl::Status Rebuilds::StoreRequest(const Job& job, std::string_view request) {
@@ -177,6 +194,7 @@ absl::Status Rebuilds::Request(std::string_view model, OldRows old_rows) {
 
 void Rebuilds::Launch(Job& job) {
   job.is_requested = true;
+  if (job.replay) job.replay->request_stop();
   job.error = absl::OkStatus();
   if (std::exchange(job.is_running, true)) return;
   job.thread = daybook::internal::StartThread("rebuild", [this, &job](const std::stop_token& stop) { Run(job, stop); });
@@ -233,6 +251,59 @@ absl::StatusOr<bool> Rebuilds::HasOtherState(std::string_view model, const Strea
   return DiffersFromRefold(ReadModel(runner_.models, table->id).Snapshot(), job->worker.body(), stream, empty, refold);
 }
 
+absl::StatusOr<ReplayResult> Rebuilds::CompareWithReplay(std::string_view model, const ReplayOptions& options,
+                                                         const std::stop_token& stop) {
+  Job* const job = Find(model);
+  if (!CheckPossible(model).ok() || job->is_own || HasWrongRows(model)) return ReplayResult();
+  if (StoredCheckpoint(runner_.models, job->worker, 0).parked > 0 && !job->worker.has_retried())
+    return absl::UnavailableError("its parked events have not been retried yet");
+  std::stop_source interrupt;
+  {
+    const absl::MutexLock control(&control_mu_);
+    const absl::MutexLock lock(&mu_);
+    if (!job->takes_requests || job->is_requested || job->is_running || (holds_ > 0 && !job->has_spare))
+      return absl::UnavailableError("a rebuild or an erasure sweep is under way");
+    job->replay = interrupt;
+    job->has_spare = true;
+  }
+  const std::stop_callback forward(stop, [&interrupt] { interrupt.request_stop(); });
+  DAYBOOK_ASSIGN_OR_RETURN(const ReplayResult result, RunReplay(*job, options, interrupt.get_token()));
+  using Verdict = ReplayResult::Verdict;
+  if (result.verdict == Verdict::kWrong) DAYBOOK_RETURN_IF_ERROR(Request(model, OldRows::kWrong));
+  if (result.verdict == Verdict::kDifferent) DAYBOOK_RETURN_IF_ERROR(Request(model, OldRows::kServed));
+  return result;
+}
+
+absl::StatusOr<ReplayResult> Rebuilds::RunReplay(Job& job, const ReplayOptions& options, const std::stop_token& stop) {
+  absl::Status possible = CheckLineage(job, stop);
+  if (possible.ok()) possible = CheckFirstEvents();
+  absl::StatusOr<ReplayResult> result =
+      possible.ok() ? Replay(runner_, job.worker, options, stop).Run(job.own_rows) : possible;
+  using Verdict = ReplayResult::Verdict;
+  const bool differs = result.ok() && (result->verdict == Verdict::kWrong || result->verdict == Verdict::kDifferent);
+  bool resumes = !result.ok() && (stop.stop_requested() || absl::IsUnavailable(result.status()));
+  {
+    const absl::MutexLock lock(&mu_);
+    if (std::exchange(job.is_yielding, false)) resumes = false;
+  }
+  const bool keeps = differs || (resumes && Replay::HasBegun(runner_.models, job.name));
+  const absl::Status dropped = keeps ? absl::OkStatus() : DropSpareTable(runner_.models, job.name);
+  const absl::MutexLock lock(&mu_);
+  job.replay.reset();
+  job.has_replayed = differs;
+  job.has_spare = keeps || !dropped.ok();
+  return dropped.ok() ? result : dropped;
+}
+
+void Rebuilds::YieldToSweep() {
+  const absl::MutexLock lock(&mu_);
+  for (const auto& job : jobs_) {
+    if (!job->replay || std::exchange(job->has_yielded, true)) continue;
+    job->is_yielding = true;
+    job->replay->request_stop();
+  }
+}
+
 std::shared_ptr<void> Rebuilds::Hold() {
   const auto release = [](Rebuilds* self) {
     const absl::MutexLock lock(&self->mu_);
@@ -247,13 +318,15 @@ absl::Status Rebuilds::CheckNoSpareTable() const {
   const absl::MutexLock lock(&mu_);
   for (const auto& job : jobs_) {
     if (!job->has_spare) continue;
-    return absl::UnavailableError("the read model " + job->name + " is being rebuilt; see `daybook models`");
+    return absl::UnavailableError("the read model " + job->name +
+                                  " is being rebuilt, or compared with a new build; see `daybook models`");
   }
   return absl::OkStatus();
 }
 
 bool Rebuilds::AwaitTurn(Job& job, const std::stop_token& stop) {
-  const auto is_free = [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) { return holds_ == 0; };
+  const auto is_free = [&]()
+                           ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) { return !job.replay && (holds_ == 0 || job.has_spare); };
   const absl::MutexLock lock(&mu_);
   while (job.is_requested && !stop.stop_requested()) {
     if (!mu_.AwaitWithTimeout(absl::Condition(&is_free), kRebuildPoll)) continue;
@@ -288,11 +361,25 @@ void Rebuilds::Fail(Job& job, const absl::Status& why) {
   job.error = why;
 }
 
-absl::Status Rebuilds::Build(Job& job, const std::stop_token& stop) {
+absl::StatusOr<std::shared_ptr<const ModelTable>> Rebuilds::PrepareSpareTable(Job& job) {
+  bool has_replayed = false;
+  {
+    const absl::MutexLock lock(&mu_);
+    has_replayed = std::exchange(job.has_replayed, false);
+  }
+  if (has_replayed) {
+    DAYBOOK_ASSIGN_OR_RETURN(const auto replayed, Replay::TakeOver(runner_.models, job.name));
+    if (replayed != nullptr) return replayed;
+  }
   DAYBOOK_ASSIGN_OR_RETURN(const auto table, CreateSpareTable(runner_.models, job.name));
   store::WriteBatch batch;
   for (const auto& [key, value] : job.own_rows) batch.Put(table->id, key, value);
   DAYBOOK_RETURN_IF_ERROR(runner_.models.Write(batch, store::Durability::kUnsynced));
+  return table;
+}
+
+absl::Status Rebuilds::Build(Job& job, const std::stop_token& stop) {
+  DAYBOOK_ASSIGN_OR_RETURN(const auto table, PrepareSpareTable(job));
   const auto build = std::make_shared<SpareBuild>(job.worker, runner_.options, runner_.settings, table);
   {
     const absl::MutexLock lock(&mu_);
@@ -355,6 +442,7 @@ absl::StatusOr<bool> Rebuilds::TrySwitch(Job& job, SpareBuild& build, const std:
   job.worker.UseTable(table);
   table->is_wrong = false;
   job.is_outdated = false;
+  job.is_own = true;
   const absl::MutexLock lock(&mu_);
   job.is_requested = false;
   return true;

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -37,6 +38,22 @@ struct RebuildStatus {
   absl::Status error;    // why it has ended without a switch
 };
 
+struct ReplayOptions {
+  std::string program;          // the build; a replay that another one has begun starts over
+  std::function<void()> pause;  // is called every few milliseconds, and may sleep
+};
+
+struct ReplayResult {
+  enum class Verdict : std::uint8_t {
+    kSame,
+    kWrong,      // the rows differ, and are not served until they are rebuilt
+    kDifferent,  // they are served during their rebuild, because an erasure or a retried event may be the cause
+    kUnknown,    // the replay fails where the rows have not
+  };
+  Verdict verdict = Verdict::kSame;
+  std::string why = {};  // of kUnknown
+};
+
 // Rebuilds the embedded read models of a runner online: it fills a model's spare table (model_tables.h), and then
 // moves the model's worker and readers to that.
 //
@@ -51,9 +68,11 @@ struct RebuildStatus {
 class Rebuilds {
  public:
   enum class OldRows : bool { kServed, kWrong };
+  using Runner = ProjectionRunner::Impl;
+  using OwnRows = std::map<std::string, std::string>;
   struct Declaration {
-    std::map<std::string, std::string> own_rows;  // the framework's rows that a new table starts with
-    bool is_outdated = false;                     // this program cannot continue the stored table
+    OwnRows own_rows;          // the framework's rows that a new table starts with
+    bool is_outdated = false;  // this program cannot continue the stored table
   };
 
   static Rebuilds& Of(const ProjectionRunner& runner);
@@ -91,7 +110,16 @@ class Rebuilds {
   absl::StatusOr<bool> HasOtherState(std::string_view model, const StreamId& stream,
                                      const google::protobuf::Message& empty, const Refold& refold) const;
 
-  // Delays new rebuilds while the result lives.
+  // Compares the rows with a replay on this thread, unless this process has built them. If they differ, a rebuild
+  // continues with the replayed rows. After a stop, the next start must call it again, because the spare table stays.
+  // kUnavailable: try again later. Other errors are as those of CheckFirstEvents.
+  absl::StatusOr<ReplayResult> CompareWithReplay(std::string_view model, const ReplayOptions& options,
+                                                 const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(control_mu_, mu_);
+
+  // Discards a running replay, so that a sweep can go first. It does so once per model, so that neither can starve.
+  void YieldToSweep() ABSL_LOCKS_EXCLUDED(mu_);
+
+  // Delays new rebuilds and replays while the result lives.
   std::shared_ptr<void> Hold() ABSL_LOCKS_EXCLUDED(mu_);
   // kUnavailable: a model has a spare table, which may hold the values of any event.
   absl::Status CheckNoSpareTable() const ABSL_LOCKS_EXCLUDED(mu_);
@@ -113,9 +141,11 @@ class Rebuilds {
   absl::Status StoreRequest(const Job& job, std::string_view request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(switch_mu_);
   void Launch(Job& job) ABSL_EXCLUSIVE_LOCKS_REQUIRED(control_mu_, mu_);
 
+  absl::StatusOr<ReplayResult> RunReplay(Job& job, const ReplayOptions& options, const std::stop_token& stop);
   // These run on the job's thread.
   void Run(Job& job, const std::stop_token& stop);
   bool AwaitTurn(Job& job, const std::stop_token& stop);
+  absl::StatusOr<std::shared_ptr<const ModelTable>> PrepareSpareTable(Job& job);
   absl::Status Build(Job& job, const std::stop_token& stop);
   absl::Status CheckLineage(const Job& job, const std::stop_token& stop) const;
   LogPlaces PlacesOf(const Job& job) const;

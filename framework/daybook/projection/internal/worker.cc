@@ -131,6 +131,22 @@ void Worker::Run(std::size_t number, const Settings& settings) {
   RefuseRequests(status);
 }
 
+absl::Status Worker::RunUpTo(std::size_t number, Position end, const Settings& settings,
+                             absl::FunctionRef<absl::Status(std::span<const store::EventView>)> before_batch) {
+  PartitionLog& log = *logs_[number];
+  DAYBOOK_RETURN_IF_ERROR(Open(log, settings));
+  for (Position read = log.checkpoint.position; read < end;) {
+    DAYBOOK_ASSIGN_OR_RETURN(std::vector<store::EventView> events,
+                             log.open_feed->NextBatch(settings.limits, kPatience));
+    if (events.empty()) return absl::UnavailableError(absl::StrCat("no event arrives after position ", read.value()));
+    read = events.back().position;
+    std::erase_if(events, [end](const store::EventView& event) { return event.position > end; });
+    DAYBOOK_RETURN_IF_ERROR(before_batch(events));
+    DAYBOOK_RETURN_IF_ERROR(Take(log, events, settings).status());
+  }
+  return absl::OkStatus();
+}
+
 void Worker::Cancel() {
   {
     absl::MutexLock lock(&mu_);
@@ -276,6 +292,7 @@ absl::Status Worker::Loop(PartitionLog& log, const Settings& settings) {
         parked_.empty() ? absl::OkStatus() : ReleaseAll(Unpark::kRetry, std::nullopt).status();
     if (!released.ok()) Discard();
     DAYBOOK_RETURN_IF_ERROR(released);
+    has_retried_ = true;
   }
   bool has_kept = false;
   while (true) {

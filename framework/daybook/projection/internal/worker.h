@@ -82,6 +82,9 @@ class Worker {
   // Returns after Cancel, or when the projection stops for good, which the board then knows.
   void Run(std::size_t log, const Settings& settings);
 
+  // Takes the place of Run in a spare worker: applies a log up to `end`, which ends a command.
+  absl::Status RunUpTo(std::size_t log, Position end, const Settings& settings,
+                       absl::FunctionRef<absl::Status(std::span<const store::EventView>)> before_batch);
   void Cancel();
   // Call both only while no Run is active, and without a follower. Resume undoes Cancel. UseTable moves the worker and
   // its readers to another table.
@@ -90,6 +93,10 @@ class Worker {
 
   // What it could not apply. From any thread.
   const ParkedEvents& parked() const { return parked_; }
+  // Returns whether Run has retried the events that were parked at the start. From any thread.
+  bool has_retried() const { return has_retried_; }
+  // Returns whether the projection takes events of this type, and they erase personal data. From any thread.
+  bool AppliesErasure(std::string_view type) const;
   // Deals with the parked events of `key`, or with all if it has no value. Calls `done` on the projection's thread, or
   // at once if there are none or the projection has ended. From any thread.
   void Release(Unpark how, std::optional<std::string> key, UnparkedHandler done);
@@ -234,6 +241,7 @@ class Worker {
   absl::Status lost_;                         // why what was kept could not be stored: nobody can go on from there
 
   std::atomic<std::int64_t> busy_since_ = 0;  // microseconds of the monotonic clock; 0 = no batch is under way
+  std::atomic<bool> has_retried_ = false;
 
   mutable absl::Mutex mu_;
   bool cancelled_ ABSL_GUARDED_BY(mu_) = false;

@@ -39,6 +39,16 @@ bool IsParkedInVersion(const ProjectionRunner& runner, std::string_view version,
   return parked != nullptr && parked->HasStreamKey(stream_key);
 }
 
+std::optional<std::vector<std::string>> ParkedStreamKeys(const ProjectionRunner& runner, std::string_view model,
+                                                         std::size_t limit) {
+  const ParkedEvents* const parked = Rebuilds::Of(runner).runner().ParkedOfServed(model);
+  return parked == nullptr ? std::vector<std::string>() : parked->StreamKeys(limit);
+}
+
+bool Worker::AppliesErasure(std::string_view type) const {
+  return body_->Knows(type) && (old_erasing_types_.contains(type) || MayErase(type, {.has_failed = true}));
+}
+
 void Worker::Release(Unpark how, std::optional<std::string> key, UnparkedHandler done) {
   absl::Status refusal =
       WithReason(absl::UnavailableError(absl::StrCat("projection ", ToAbsl(name()),

@@ -165,6 +165,8 @@ class AggregateOps {
   mutable std::atomic<std::uint64_t> snapshot_revision_min = 0;
   // Set before the first command if the aggregate has an event topic.
   mutable std::optional<Published> published;
+  // Set before the first command if the service has a read model that cannot store NUL.
+  mutable bool refuses_nul = false;
 
  protected:
   mutable std::atomic<std::uint64_t> correction_ = 0;
@@ -182,6 +184,8 @@ class OpsRegistry {
   mutable std::atomic<std::size_t> partitions = 1;
   // Counts the calls of CorrectFold.
   mutable std::atomic<std::uint64_t> corrections = 0;
+  // While stored events are known to lack tags, no decision may look one up.
+  mutable std::atomic<bool> lacks_tags = false;
   // Refuses the streams that no command may use. It may be empty, and is set before the first command.
   mutable std::function<absl::Status(const StreamId&)> check_stream;
 

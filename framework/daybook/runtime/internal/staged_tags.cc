@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/internal/seeded_bugs.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/internal/personal_data.h"
@@ -41,6 +42,11 @@ std::optional<TaggedEvent> StagedTags::Last(std::string_view tag) const {
 }
 
 absl::StatusOr<std::optional<TaggedEvent>> StagedTags::FindStored(std::string_view tag) const {
+  if (aggregates_->lacks_tags.load(std::memory_order_acquire)) {
+    const absl::Status refusal =
+        absl::UnavailableError("The index of unique values is being rebuilt. Nothing was written; try again later.");
+    return WithRetryAfter(WithReason(refusal, "CATCHING_UP"), absl::Seconds(1));
+  }
   DAYBOOK_ASSIGN_OR_RETURN(const Position position, store_.FindTag(tag));
   if (position == Position()) return std::nullopt;
   // Not ReadAll, which is for the whole rest of the log.

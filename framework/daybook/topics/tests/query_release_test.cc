@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/upgrade/fold_record.h"
+#include "daybook/app/tests/other_methods.h"
 #include "daybook/projection/states.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/topics/tests/query_role_fixture.h"
@@ -57,6 +58,7 @@ class QueryReleaseTest : public QueryRoleTest {
     Label::suffix = suffix;
     App declared({.name = "parcels", .about = "Parcels.", .version = "0.1.0"});
     declared.Add<Label>().Project<Labels, Label>().View<Labels, pb::Parcel>("/parcels/{id}");
+    declared.With(app::OtherMethodsOf({"daybook_test.v1.Parcels"}));
     return {QueryApp(address, from, std::move(declared)), Path(name_)};
   }
   // Makes the next start take this program for a new build.
@@ -105,7 +107,7 @@ TEST_F(QueryReleaseTest, AnotherPlacementNeverHidesAnAggregate) {
   EXPECT_EQ(query.Send("GET", absl::StrCat("/parcels/", unused, "/history"), As("*")).status, 404);
 }
 
-TEST_F(QueryReleaseTest, AForgottenFoldVersionIsCorrectedOnce) {
+TEST_F(QueryReleaseTest, AForgottenFoldVersionIsCorrected) {
   StartWithParcel(2);
   for (const EventsFrom from : {EventsFrom::kTopics, EventsFrom::kCommandSide}) {
     name_ += "+";
@@ -115,17 +117,17 @@ TEST_F(QueryReleaseTest, AForgottenFoldVersionIsCorrectedOnce) {
     EXPECT_EQ(AfterSample(Release("", address, from)).status, 304);
     for (const char* const suffix : {" East", " West"}) {
       ForgetSample();
-      EXPECT_THAT(AfterSample(Release(suffix, address, from)).body, HasSubstr("Riga East"));
+      EXPECT_THAT(AfterSample(Release(suffix, address, from)).body, HasSubstr(absl::StrCat("Riga", suffix)));
     }
   }
 }
 
-TEST_F(QueryReleaseTest, TheSampleReportsExpiredEventsUnlessTheyCanBeRefilled) {
+TEST_F(QueryReleaseTest, TheComparisonReportsExpiredEventsUnlessTheyCanBeRefilled) {
   StartWithParcel(1);
   ASSERT_TRUE(Shows(Release(""), Create(*side_, "b")));
   ExpireEvents(1);
   ForgetSample();
-  EXPECT_TRUE(Release(" East").Reports("set --writes_address if some have expired"));
+  EXPECT_TRUE(Release(" East").Reports("cannot be compared with this build"));
   EXPECT_THAT(AfterSample(Release(" East", options_.address)).body, HasSubstr("Riga East"));
 }
 

@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
 #include "daybook/app/app.h"
-#include "daybook/app/internal/upgrade/feed_sample.h"
+#include "daybook/app/internal/upgrade/fold_record.h"
 #include "daybook/app/internal/upgrade/plan_upgrade.h"
 #include "daybook/app/verify.h"
 #include "daybook/base/hash.h"
@@ -319,25 +319,6 @@ TEST_F(SecondReleaseTest, ThePlanRefusesAnotherNumberOfPartitions) {
   EXPECT_THAT(Plan(), HasSubstr("rebuild nothing.\nOK"));
 }
 
-TEST_F(SecondReleaseTest, TheSampleOfAFeedIsBoundedAndFollowsRowsThatChange) {
-  ASSERT_EQ(Start(), absl::OkStatus());
-  for (int i = kStocks; i < 60; ++i) ASSERT_TRUE(Do(i, runtime::Open()).ok() && Do(i, runtime::Deposit(10)).ok());
-  app::internal::FoldSample sample = {engine_->aggregates().front(), *engine_->commander("account").ops(), {}};
-  std::vector<std::int64_t> balances;
-  const auto compare = [&](const StreamId& stream, const projection::internal::Refold& refold) -> absl::StatusOr<bool> {
-    DAYBOOK_ASSIGN_OR_RETURN(const auto state,
-                             refold(Do(std::stoi(std::string(stream.key())), runtime::Deposit(1))->revision));
-    balances.push_back(dynamic_cast<const pb::AccountState&>(*state).balance());
-    return false;
-  };
-  sample.rows.push_back({"stocks.v1", compare});
-  projection::StoreEventSource source(engine_->log(PartitionId()));
-  EXPECT_EQ(app::internal::FeedSample(source, {&sample.aggregate}, 3000).FindDifference(sample, {}).value(), "");
-  EXPECT_THAT(balances, ::testing::Each(11));
-  EXPECT_GE(balances.size(), 4U);
-  EXPECT_LE(balances.size(), 12U);
-}
-
 TEST_F(SecondReleaseTest, AForgottenFoldVersionIsCorrected) {
   Stock::factor = 2;
   std::ofstream(settings_.data_dir + "/folds") << "sampled another\n";
@@ -382,6 +363,22 @@ TEST_F(SecondReleaseTest, EveryRowIsComparedAfterAReleaseThatIgnoredTheVersion) 
   EXPECT_TRUE(testing::Eventually([&] { return RowOf(rare) == 7; }));
 }
 
+TEST_F(SecondReleaseTest, ADifferenceOutsideTheSampleIsFound) {
+  ASSERT_EQ(Start(), absl::OkStatus());
+  int rare = kStocks;  // the sample takes the lowest hashes
+  const auto hash = [](int stock) { return Hash64(absl::StrCat("account/", stock)); };
+  for (int i = kStocks; i < 80; ++i) rare = hash(i) > hash(rare) ? i : rare;
+  for (int i = kStocks; i < 80; ++i)
+    ASSERT_TRUE(Do(i, runtime::Open()).ok() && Do(i, runtime::Deposit(1, i == rare ? "rare" : "")).ok());
+  ASSERT_TRUE(testing::Eventually([&] { return engine_->partition().stats().snapshots_written == 80 - kStocks; }));
+  engine_.reset();
+  Stock::rare_bonus = 5;
+  std::ofstream(settings_.data_dir + "/folds") << "sampled another\n";
+  ASSERT_EQ(Start(), absl::OkStatus());
+  EXPECT_TRUE(testing::Eventually([&] { return RowOf(rare) == 6; }));
+  EXPECT_TRUE(testing::Eventually([&] { return Do(rare, runtime::Withdraw(6))->event_count == 1; }));
+}
+
 TEST_F(SecondReleaseTest, ARelocatedDirectoryStillRequiresItsErasureRegister) {
   ASSERT_EQ(Start(), absl::OkStatus());
   ASSERT_EQ(app::internal::RequireRegister("/register", engine_->log(PartitionId())), absl::OkStatus());
@@ -395,6 +392,36 @@ TEST_F(SecondReleaseTest, ACorrectionReachesCachedStates) {
   EXPECT_EQ(Do(0, runtime::Withdraw(20))->event_count, 0U);
   engine_->commander("account").ops()->CorrectFold(1);
   EXPECT_EQ(Do(0, runtime::Withdraw(20))->event_count, 1U);
+}
+
+// Accepts only one deposit with each note.
+struct Voucher : runtime::Account {
+  static constexpr std::string_view kCategory = "voucher";
+  static inline std::string prefix;
+
+  using Account::Decide;
+  static Decision Decide(const State& /*state*/, const pb::Deposit& command, const Context& context) {
+    if (context.LastTagged(prefix + command.note())) return Reject{Code::kAlreadyExists, "NOTE_TAKEN"};
+    pb::Deposited event;
+    event.set_note(command.note());
+    return Emit(event);
+  }
+  static std::vector<std::string> TagsOf(const pb::Deposited& event) { return {prefix + event.note()}; }
+};
+
+TEST(SecondReleaseTagsTest, AChangedTagsOfIsAppliedToStoredEvents) {
+  const testing::TemporaryDirectory directory;
+  App app({.name = "vouchers", .about = "Vouchers.", .version = "1"});
+  app.Add<Voucher>();
+  const std::string data = directory.path() + "/data";
+  for (const std::string prefix : {"old:", "new:"}) {
+    Voucher::prefix = prefix;
+    const auto engine = app.Open({.data_dir = data}).value();
+    ASSERT_TRUE(testing::Eventually([&] { return app::internal::FoldRecord::Read(data).sampled_by.size() > 7; }));
+    const auto outcome = engine->executor<Voucher>().ExecuteAndWait(prefix.substr(0, 3), runtime::Deposit(1, "x"), {});
+    EXPECT_EQ(outcome.value().rejection.has_value(), prefix == "new:");
+    std::ofstream(data + "/folds") << "sampled another\n";
+  }
 }
 
 TEST(SecondReleaseImportTest, AtomicCommandsKeepOnePartition) {

@@ -79,9 +79,12 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   DAYBOOK_RETURN_IF_ERROR(backend_->Prepare(parts, options));
   if (options.prepare_erasure) DAYBOOK_RETURN_IF_ERROR(options.prepare_erasure(engine));
   models_->Start();
+  // A local log is compared before any command runs. Other logs may not be readable until the backend has started.
+  const bool is_local = backend_->kind() == LogBackend::Kind::kLocal;
+  if (is_local) late_checks_->Start();
   processes_->Start();
   DAYBOOK_RETURN_IF_ERROR(backend_->Start(router_));
-  late_checks_->Start();
+  if (!is_local) late_checks_->Start();
   if (PeerChannel* const cluster = peers()) {
     for (auto& work : process::internal::LeaderWorkOf(*processes_)) watches_.push_back(cluster->Watch(std::move(work)));
   }
@@ -90,6 +93,9 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
 
 void EngineCore::OpenAggregates(Engine& engine, const ServiceParts& parts, const EngineOptions& options) {
   const std::shared_ptr<PlacementGuard>& placement = backend_->opened().placement;
+  // It counts even if it is disabled, because it reads all events once it is enabled.
+  const bool has_external_model =
+      std::ranges::any_of((parts.whole != nullptr ? *parts.whole : parts).models, &ModelPart::is_external);
   for (const AggregatePart& aggregate : parts.aggregates) {
     commanders_.push_back({aggregate.category, aggregate.open(*partition_)});
     commanders_.back().commander->AddTo(router_);
@@ -97,6 +103,7 @@ void EngineCore::OpenAggregates(Engine& engine, const ServiceParts& parts, const
     if (ops != nullptr && placement != nullptr)
       ops->registry->check_stream = std::bind_front(&PlacementGuard::CheckStream, placement);
     if (ops != nullptr) ops->published = PublishedOf(aggregate, options);
+    if (ops != nullptr && aggregate.fold.instance_state == nullptr) ops->refuses_nul = has_external_model;
   }
   late_checks_ = std::make_unique<LateChecks>(parts, engine, placement);
 }

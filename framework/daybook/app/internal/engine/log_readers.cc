@@ -34,11 +34,16 @@ LogReader::Progress ProgressOfMoves(Engine& engine) {
 }
 
 LogReader::Progress ProgressOfModels(const projection::ProjectionRunner& models) {
-  const auto& rebuilds = projection::internal::Rebuilds::Of(models);
+  auto& rebuilds = projection::internal::Rebuilds::Of(models);
   absl::Status settled = rebuilds.CheckNoSpareTable();
   std::vector<projection::ProjectionStatus> statuses = models.Status();
   settled.Update(rebuilds.CheckNoSpareTable());  // one may have begun before these positions
-  if (!settled.ok()) return FixedProgress(settled);
+  if (!settled.ok()) {
+    return [&rebuilds, settled](const ErasingEvent& /*event*/) {
+      rebuilds.YieldToSweep();
+      return settled;
+    };
+  }
   return [&models, statuses = std::move(statuses)](const ErasingEvent& event) -> absl::Status {
     for (const projection::ProjectionStatus& status : statuses) {
       DAYBOOK_RETURN_IF_ERROR(CheckIsPast(status, event.place));

@@ -3,6 +3,7 @@
 
 #include "daybook/app/internal/engine/stored_log.h"
 #include "daybook/app/internal/startup/model_lineage.h"
+#include "daybook/app/internal/upgrade/tag_check.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/stored_tags.h"
 #include "daybook/store/movable_log.h"
@@ -62,7 +63,12 @@ class ReplicatedLog final : public StoredLog {
   absl::StatusOr<runtime::Partition*> StartPartitions(const ServiceParts& parts, const EngineOptions& /*options*/,
                                                       runtime::PartitionOptions each, History& /*history*/) override {
     if (kind() == Kind::kPartial) DAYBOOK_RETURN_IF_ERROR(CheckProcessStarts(parts, *opened_.read_models));
-    each.prepare_term = runtime::TagAtTakeover(TaggedCategoriesOf(parts));
+    if (const auto tagged = TaggedCategoriesOf(parts); !tagged.empty()) {
+      each.prepare_term = [tagged, path = opened_.directory.path](store::EventStore& log, runtime::CommitPoint& commits,
+                                                                  WriterEpoch epoch) {
+        return runtime::TagAtTakeover(WithTagCorrection(tagged, path))(log, commits, epoch);
+      };
+    }
     DAYBOOK_ASSIGN_OR_RETURN(runtime::Partition* const all, cluster_->Open(each, logs()));
     if (kind() == Kind::kPartial) return all;  // each projection compares its checkpoints once it can read
     // The replicas are up to date now. An instance in conflict exits, and leaves its share of the work to the others.

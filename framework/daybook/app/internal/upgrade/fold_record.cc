@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "daybook/base/hash.h"
@@ -18,6 +19,9 @@ FoldRecord FoldRecord::Read(const std::string& data_dir) {
     if (line == "unversioned") record.is_unversioned = true;
     if (words.size() == 2 && words[0] == "sampled") record.sampled_by = words[1];
     if (words.size() == 3 && words[0] == "corrected") record.corrected_by[words[2]] = words[1];
+    if (words.size() == 2 && words[0] == "begun") record.begun_by = words[1];
+    if (std::uint64_t position = 0; words.size() == 3 && words[0] == "at" && absl::SimpleAtoi(words[1], &position))
+      record.progress[words[2]] = position;
   }
   return record;
 }
@@ -26,6 +30,8 @@ absl::Status FoldRecord::Write(const std::string& data_dir) const {
   std::string text = is_unversioned ? "unversioned\n" : "";
   for (const auto& [category, program] : corrected_by)
     absl::StrAppend(&text, "corrected ", program, " ", category, "\n");
+  if (!progress.empty()) absl::StrAppend(&text, "begun ", begun_by, "\n");
+  for (const auto& [pass, position] : progress) absl::StrAppend(&text, "at ", position, " ", pass, "\n");
   return daybook::internal::ReplaceFile(data_dir + "/" + store::internal::kFoldsFile,
                                         absl::StrCat(text, "sampled ", sampled_by, "\n"));
 }

@@ -69,15 +69,9 @@ absl::StatusOr<bool> HasOtherSnapshot(const FoldSample& sample, const SampledStr
   return sample.ops.SerializeState(*loaded->state) != sample.ops.SerializeState(*refolded);
 }
 
-absl::StatusOr<bool> HasErasure(const FoldSample& sample, const SampledStream& stream) {
-  bus::internal::ErasingTypes types;
-  bool is_erased = false;
-  const auto cursor = stream.log->ReadStream(stream.id, Revision(), store::Direction::kBackwards);
-  DAYBOOK_RETURN_IF_ERROR(store::internal::ForEachEvent(*cursor, [&](const store::EventView& event) {
-    is_erased = types.Has(event.type, sample.aggregate.upcasters);
-    return !is_erased;
-  }));
-  return is_erased;
+// Adds an error to `unread`, except for damage and an Evolve that throws. Those are reported where the stream is used.
+void NoteUnread(const absl::Status& error, absl::Status& unread) {
+  if (!absl::IsDataLoss(error) && !absl::IsInternal(error) && !absl::IsNotFound(error)) unread.Update(error);
 }
 
 // Returns where the stream has another state, or "". A model that cannot be read is not asked again.
@@ -100,50 +94,39 @@ std::string FindOtherState(const FoldSample& sample, const SampledStream& stream
 }
 
 absl::StatusOr<std::string> CompareStreams(const FoldSample& sample, const SampledStreams& streams,
-                                           std::map<std::string, absl::Status>& unread, const std::stop_token& stop) {
-  std::uint64_t events_left = kSampleEventsMax;
+                                           std::optional<std::uint64_t> events_left, const std::stop_token& stop) {
+  std::map<std::string, absl::Status> unread;  // by model; "" stands for the logs
   for (const auto& [hash, stream] : streams) {
     if (stop.stop_requested()) return absl::CancelledError("the service is stopping");
-    if (!sample.takes_all) {
+    if (sample.pause) sample.pause();
+    if (events_left) {
       const absl::StatusOr<store::StreamHead> head = stream.log->Head(stream.id);
       NoteUnread(head.status(), unread[""]);
-      if (!head.ok() || head->revision.value() > std::min(events_left, kStreamEventsMax)) continue;
-      events_left -= head->revision.value();
+      if (!head.ok() || head->revision.value() > std::min(*events_left, kStreamEventsMax)) continue;
+      *events_left -= head->revision.value();
     }
     const std::string place = FindOtherState(sample, stream, unread);
     if (place.empty() || (sample.skips && sample.skips(stream.id))) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, HasErasure(sample, stream));  // last, to see an erasure in between
+    // This comes last, to see an erasure in between.
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, HasErasure(*stream.log, stream.id, sample.aggregate.upcasters));
     if (is_erased) continue;
     return sample.Describe(stream.id, place);
   }
-  return "";
-}
-
-// It reads in pages, because an open cursor would hold up sweeps.
-absl::StatusOr<std::string> CompareWholeLog(const FoldSample& sample, store::EventStore& log,
-                                            std::map<std::string, absl::Status>& unread, const std::stop_token& stop) {
-  constexpr std::uint64_t kPageEvents = 10'000;
-  const std::string prefix = sample.aggregate.category + "/";
-  const Position end = log.DurableWatermark();
-  for (Position after; after < end; after = after.Plus(kPageEvents)) {
-    if (stop.stop_requested()) return absl::CancelledError("the service is stopping");
-    SampledStreams streams;
-    DAYBOOK_RETURN_IF_ERROR(
-        store::internal::ForEachEvent(*log.ReadAll(after.Next()), [&](const store::EventView& event) {
-          if (event.revision == Revision(1) && event.stream.starts_with(prefix))
-            streams[Hash64(event.stream)] = {StreamId::Parse(event.stream).value_or(StreamId()), &log};
-          return event.position < after.Plus(kPageEvents);
-        }));
-    DAYBOOK_ASSIGN_OR_RETURN(std::string difference, CompareStreams(sample, streams, unread, stop));
-    if (!difference.empty()) return difference;
-  }
+  for (const auto& [model, error] : unread) DAYBOOK_RETURN_IF_ERROR(error);
   return "";
 }
 
 }  // namespace
 
-void NoteUnread(const absl::Status& error, absl::Status& unread) {
-  if (!absl::IsDataLoss(error) && !absl::IsInternal(error) && !absl::IsNotFound(error)) unread.Update(error);
+absl::StatusOr<bool> HasErasure(store::EventStore& log, const StreamId& stream, const codec::Upcasters& upcasters) {
+  bus::internal::ErasingTypes types;
+  bool is_erased = false;
+  const auto cursor = log.ReadStream(stream, Revision(), store::Direction::kBackwards);
+  DAYBOOK_RETURN_IF_ERROR(store::internal::ForEachEvent(*cursor, [&](const store::EventView& event) {
+    is_erased = types.Has(event.type, upcasters);
+    return !is_erased;
+  }));
+  return is_erased;
 }
 
 std::unique_ptr<Message> FoldSample::MessageOf(const StateBox& state) const {
@@ -159,16 +142,28 @@ std::string FoldSample::Describe(const StreamId& stream, const std::string& plac
 }
 
 absl::StatusOr<std::string> FoldSample::FindDifference(const std::stop_token& stop) const {
-  std::map<std::string, absl::Status> unread;  // by model; "" stands for the logs
+  absl::Status unread;
   DAYBOOK_ASSIGN_OR_RETURN(std::string difference,
-                           CompareStreams(*this, ChooseStreams(*this, unread[""]), unread, stop));
+                           CompareStreams(*this, ChooseStreams(*this, unread), kSampleEventsMax, stop));
   for (store::EventStore* const log : logs) {
-    if (!takes_all || rows.empty() || !difference.empty()) break;
-    DAYBOOK_ASSIGN_OR_RETURN(difference, CompareWholeLog(*this, *log, unread, stop));
+    const Position end = takes_all && !rows.empty() ? log->DurableWatermark() : Position();
+    for (Position after; after < end && difference.empty(); after = after.Plus(kLogPageEvents)) {
+      DAYBOOK_ASSIGN_OR_RETURN(difference, ComparePage(*log, after, stop));
+    }
   }
-  if (!difference.empty()) return difference;
-  for (const auto& [model, error] : unread) DAYBOOK_RETURN_IF_ERROR(error);
-  return "";
+  if (difference.empty()) DAYBOOK_RETURN_IF_ERROR(unread);
+  return difference;
+}
+
+absl::StatusOr<std::string> FoldSample::ComparePage(store::EventStore& log, Position after,
+                                                    const std::stop_token& stop) const {
+  const std::string prefix = aggregate.category + "/";
+  SampledStreams streams;
+  DAYBOOK_RETURN_IF_ERROR(ReadLogPage(log, after, [&](const store::EventView& event) {
+    if (event.revision == Revision(1) && event.stream.starts_with(prefix))
+      streams[Hash64(event.stream)] = {StreamId::Parse(event.stream).value_or(StreamId()), &log};
+  }));
+  return CompareStreams(*this, streams, std::nullopt, stop);
 }
 
 std::vector<std::string> ModelsFolding(const ServiceParts& parts, const std::string& category) {

@@ -30,6 +30,8 @@ struct FoldSample {
   // Describes the first stored state that differs; "" if none does. An error means that nothing differs in the part
   // that could be read.
   absl::StatusOr<std::string> FindDifference(const std::stop_token& stop) const;
+  // The same for all streams that begin in a page of the log (ReadLogPage).
+  absl::StatusOr<std::string> ComparePage(store::EventStore& log, Position after, const std::stop_token& stop) const;
 
   std::unique_ptr<Message> MessageOf(const runtime::internal::StateBox& state) const;
   // Tells an operator that `place` holds another state of the stream.
@@ -40,11 +42,12 @@ struct FoldSample {
   std::vector<store::EventStore*> logs;
   std::vector<Rows> rows = {};
   std::function<bool(const StreamId&)> skips = {};  // may be empty
-  bool takes_all = false;  // compare every stream, because the rows may be of another kFoldVersion
+  bool takes_all = false;            // compare every stream, because the rows may be of another kFoldVersion
+  std::function<void()> pause = {};  // is called before each stream; may be empty
 };
 
-// Adds an error to `unread`, except for damage and an Evolve that throws. Those are reported where the stream is used.
-void NoteUnread(const absl::Status& error, absl::Status& unread);
+// Returns whether the stream has an erasing event.
+absl::StatusOr<bool> HasErasure(store::EventStore& log, const StreamId& stream, const codec::Upcasters& upcasters);
 
 // Returns the names of the embedded read models that store the aggregate's states.
 std::vector<std::string> ModelsFolding(const ServiceParts& parts, const std::string& category);

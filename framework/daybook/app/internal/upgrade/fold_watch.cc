@@ -8,12 +8,10 @@
 #include "absl/strings/str_join.h"
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/internal/startup/model_rebuilds.h"
-#include "daybook/app/internal/upgrade/fold_sample.h"
-#include "daybook/base/clock.h"
-#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/external_model.h"
+#include "daybook/projection/internal/rebuilds.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -21,137 +19,178 @@ namespace {
 // Until the sample has compared the snapshots with this program, a shorter stream is cheap enough to replay.
 constexpr std::uint64_t kUnsampledSnapshotRevisionMin = 100;
 
+// The names of passes in the FoldRecord.
+constexpr char kTagRepairPass[] = "tag repair";
+constexpr char kExternalPassPrefix[] = "external ";
+
 }  // namespace
 
 FoldWatch::FoldWatch(const ServiceParts& parts, Engine& engine, std::string program)
-    : engine_(engine), program_(std::move(program)), record_(FoldRecord::Read(engine.directory().path)) {
+    : engine_(engine), program_(std::move(program)), progress_(engine.directory().path, program_) {
+  const FoldRecord record = progress_.record();
   const bool is_empty = engine.directory().is_new && (!engine.is_shared() || engine.has_external_events());
+  is_new_build_ = !is_empty && record.sampled_by != program_;
   for (const AggregatePart& aggregate : parts.aggregates) {
     const auto* const ops = engine.commander(aggregate.category).ops();
     if (ops == nullptr || aggregate.fold.instance_state != nullptr) continue;  // the framework folds processes
-    ops->CorrectFold(record_.CorrectionOf(aggregate.category));
-    if (is_empty) continue;
-    unchecked_[aggregate.category] = ModelsFolding(parts, aggregate.category);
-    if (record_.sampled_by != program_ && !engine.has_external_events())
-      ops->snapshot_revision_min = kUnsampledSnapshotRevisionMin;
+    ops->CorrectFold(record.CorrectionOf(aggregate.category));
+    if (engine.has_external_events()) continue;
+    folds_[aggregate.category] = ModelsFolding(parts, aggregate.category);
+    if (is_new_build_) ops->snapshot_revision_min = kUnsampledSnapshotRevisionMin;
+    if (aggregate.tags) registry_ = ops->registry;
   }
+  if (registry_ == nullptr) return;
+  registry_->lacks_tags =
+      is_new_build_ && record.progress.contains(kTagRepairPass) && !progress_.IsFinished(kTagRepairPass);
+  const LogReader::Progress repair = [registry = registry_](const ErasingEvent& /*event*/) {
+    return registry->lacks_tags ? absl::UnavailableError("the tags are being rebuilt") : absl::OkStatus();
+  };
+  EngineCore::Of(engine).readers().push_back({"tag repair", [repair] { return repair; }});
 }
 
-absl::Status FoldWatch::Check(const std::stop_token& stop) {
+absl::Status FoldWatch::Check(Pacer& pacer) {
+  const std::string last_program = progress_.record().sampled_by;
   // After a conflict, a read model may hold the last copy of changes.
-  if (record_.sampled_by == program_ || !engine_.conflict().ok()) return absl::OkStatus();
-  absl::Status all;
-  // This program writes states from now on, so the earlier one must sample again after a rollback.
-  if (!std::exchange(record_.sampled_by, "").empty()) all = record_.Write(engine_.directory().path);
-  all.Update(engine_.has_external_events() ? CheckFeeds(stop) : CheckLogs(stop));
-  DAYBOOK_RETURN_IF_ERROR(all);
-  DAYBOOK_RETURN_IF_ERROR((FoldRecord{false, program_, record_.corrected_by}.Write(engine_.directory().path)));
-  record_.sampled_by = program_;
-  record_.is_unversioned = false;
-  return absl::OkStatus();
+  if (last_program == program_ || !engine_.conflict().ok()) return absl::OkStatus();
+  if (is_new_build_) {
+    absl::Status all;
+    // This program writes from now on, so the earlier one must compare again after a rollback.
+    if (!has_sampled_) all = progress_.Change([](FoldRecord& record) { record.sampled_by.clear(); });
+    if (!has_sampled_) DAYBOOK_RETURN_IF_ERROR(CheckSamples(pacer));
+    has_sampled_ = true;
+    all.Update(CheckAllTags(pacer));
+    all.Update(CheckAllRows(pacer));
+    all.Update(CheckAllSnapshots(pacer));
+    DAYBOOK_RETURN_IF_ERROR(all);
+    Log(LogLevel::kInfo, "this build has been compared with all stored data");
+  }
+  return progress_.Change([this](FoldRecord& record) {
+    record.sampled_by = program_;
+    record.is_unversioned = false;
+    std::erase_if(record.progress, [](const auto& pass) { return !pass.first.starts_with(kExternalPassPrefix); });
+  });
 }
 
 bool FoldWatch::IsCorrected(const std::string& category) const {
-  const auto corrected = record_.corrected_by.find(category);
-  return corrected != record_.corrected_by.end() && corrected->second == program_;
+  FoldRecord record = progress_.record();
+  return record.corrected_by[category] == program_ && !record.is_unversioned;
 }
 
-absl::Status FoldWatch::CheckFeeds(const std::stop_token& stop) {
-  const std::vector<projection::EventSource*> sources = EngineCore::Of(engine_).backend().sources();
-  for (; feeds_checked_ < sources.size(); ++feeds_checked_) {
-    absl::Status checked = CheckFeed(*sources[feeds_checked_], stop);
-    const bool has_begun = feed_.has_value();
-    if (!absl::IsUnavailable(checked)) feed_.reset();
-    const absl::MutexLock lock(&mu_);
-    feed_error_ = has_begun ? checked : absl::OkStatus();
-    if (!checked.ok()) return checked;
+absl::Status FoldWatch::CheckSamples(Pacer& pacer) {
+  if (registry_ != nullptr && registry_->lacks_tags)
+    DAYBOOK_RETURN_IF_ERROR(CorrectTags("the tags, as the last start has begun to", pacer.stop()));
+  for (const TagCheck& tags : TagChecks()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, tags.CompareSample());
+    DAYBOOK_RETURN_IF_ERROR(CorrectTags(difference, pacer.stop()));
   }
-  return absl::OkStatus();
-}
-
-absl::Status FoldWatch::CheckFeed(projection::EventSource& source, const std::stop_token& stop) {
-  std::vector<const AggregatePart*> aggregates;
-  for (const auto& [category, models] : unchecked_) {
-    if (!models.empty() && !IsCorrected(category))
-      aggregates.push_back(&*std::ranges::find(engine_.aggregates(), category, &AggregatePart::category));
-  }
-  if (aggregates.empty()) return absl::OkStatus();
-  // Until then, the source may have another log, or not know its end.
-  const auto follows = [](const auto& model) { return !model.is_external && model.caught_up && model.error.ok(); };
-  if (std::ranges::none_of(engine_.models().Status(), follows))
-    return absl::UnavailableError("the read models have not caught up");
-  if (!feed_) feed_.emplace(source, aggregates);
-  for (const AggregatePart* const aggregate : aggregates) {
-    const FoldSample sample = SampleOf(*aggregate, unchecked_.at(aggregate->category));
-    DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, feed_->FindDifference(sample, stop));
-    if (!difference.empty()) DAYBOOK_RETURN_IF_ERROR(Correct(aggregate->category, difference));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status FoldWatch::CheckLogs(const std::stop_token& stop) {
-  absl::Status all;
   for (const AggregatePart& aggregate : engine_.aggregates()) {
-    if (!unchecked_.contains(aggregate.category)) continue;
-    const absl::Status checked = CheckAggregate(aggregate, stop);
-    if (checked.ok()) {
-      unchecked_.erase(aggregate.category);
-      engine_.commander(aggregate.category).ops()->snapshot_revision_min = 0;
+    if (!folds_.contains(aggregate.category)) continue;
+    if (!IsCorrected(aggregate.category)) {
+      const FoldSample sample = SampleOf(aggregate, folds_.at(aggregate.category), pacer);
+      DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, FindInSample(sample, pacer.stop()));
+      DAYBOOK_RETURN_IF_ERROR(CorrectStates(aggregate.category, difference));
     }
-    all.Update(checked);
+    engine_.commander(aggregate.category).ops()->snapshot_revision_min = 0;
   }
-  return all;
+  return engine_.has_external_events() ? absl::OkStatus() : engine_.CheckPartitions();
 }
 
-absl::Status FoldWatch::CheckAggregate(const AggregatePart& aggregate, const std::stop_token& stop) {
-  if (!IsCorrected(aggregate.category) || record_.is_unversioned) {
-    DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, FindDifference(aggregate, engine_.models().Names(), stop));
-    if (!difference.empty()) DAYBOOK_RETURN_IF_ERROR(Correct(aggregate.category, difference));
+std::vector<TagCheck> FoldWatch::TagChecks() const {
+  std::vector<TagCheck> checks;
+  EngineCore& core = EngineCore::Of(engine_);
+  for (PartitionId one; registry_ != nullptr && one.value() < engine_.partitions().size(); one = one.Next()) {
+    if (core.backend().IsLocal(one)) checks.push_back({engine_.aggregates(), engine_.log(one), core.raw_log(one)});
   }
-  if (!IsCorrected(aggregate.category)) return absl::OkStatus();
+  return checks;
+}
+
+absl::Status FoldWatch::CheckAllTags(Pacer& pacer) {
+  if (registry_ != nullptr && registry_->lacks_tags) return CorrectTags("the tags, after an error", pacer.stop());
+  const std::vector<TagCheck> checks = TagChecks();
+  for (std::size_t i = 0; i < checks.size() && !progress_.IsFinished(kTagRepairPass); ++i) {
+    const auto check = [&](Position after) { return checks[i].ComparePage(after); };
+    const std::string pass = absl::StrCat("tags ", i, " of ", checks.size());
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, progress_.Continue(pass, checks[i].log, pacer, check));
+    DAYBOOK_RETURN_IF_ERROR(CorrectTags(difference, pacer.stop()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status FoldWatch::CheckAllRows(Pacer& pacer) {
+  using Verdict = projection::internal::ReplayResult::Verdict;
+  auto& rebuilds = projection::internal::Rebuilds::Of(engine_.models());
   absl::Status all;
   for (const std::string& model : engine_.models().Names()) {
-    if (auto* const external = engine_.models().External(model))
-      all.Update(external->RebuildWrong(aggregate.category, program_));
+    const std::string pass = "rows " + model;
+    if (progress_.IsFinished(pass) || !rebuilds.CheckPossible(model).ok()) continue;
+    const auto result = rebuilds.CompareWithReplay(model, {program_, [&pacer] { pacer.Pause(); }}, pacer.stop());
+    all.Update(result.status());
+    std::string obstacle = result.ok() ? result->why : "";
+    if (absl::IsFailedPrecondition(result.status())) obstacle = std::string(result.status().message());
+    Note(pass, obstacle.empty()
+                   ? ""
+                   : absl::StrCat("the read model ", model, " cannot be compared with this build: ", obstacle));
+    if (!result.ok()) continue;
+    if (result->verdict == Verdict::kWrong || result->verdict == Verdict::kDifferent)
+      NoteRebuild(absl::StrCat("the read model ", model, ": this program makes other rows of the same events"));
+    all.Update(progress_.Finish(pass));
   }
   return all;
 }
 
-void FoldWatch::WatchExternalModels(const std::stop_token& stop) {
-  if (engine_.has_external_events()) return;
-  constexpr int kPausePerWork = 10;  // a costly sample that keeps failing is repeated less often
-  std::vector<std::string> models = engine_.models().Names();
-  std::erase_if(models, [this](const std::string& model) { return engine_.models().External(model) == nullptr; });
-  absl::Duration work;
-  absl::Duration warn_at;
-  while (!models.empty() && !daybook::internal::WaitForStop(stop, absl::Seconds(1) + kPausePerWork * work)) {
-    const absl::Duration begun = MonotonicNow();
-    absl::Status all;
-    for (const std::string& model : models) {
-      if (auto* const external = engine_.models().External(model))
-        all.Update(external->SampleOnce([&](const std::string& one) { return CheckExternal(model, one, stop); }));
-    }
-    work = all.ok() ? absl::ZeroDuration() : MonotonicNow() - begun;
-    if (all.ok() || stop.stop_requested() || begun < warn_at) continue;
-    warn_at = begun + absl::Minutes(10);
-    Log(LogLevel::kWarning, "an external read model is not sampled yet; retrying", {{"error", all.ToString()}});
+absl::Status FoldWatch::CheckAllSnapshots(Pacer& pacer) {
+  for (const AggregatePart& aggregate : engine_.aggregates()) {
+    if (!folds_.contains(aggregate.category) || IsCorrected(aggregate.category)) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, FindInAllStreams(SampleOf(aggregate, {}, pacer),
+                                                                            "snapshots " + aggregate.category, pacer));
+    DAYBOOK_RETURN_IF_ERROR(CorrectStates(aggregate.category, difference));
   }
+  return absl::OkStatus();
 }
 
-absl::Status FoldWatch::CheckExternal(const std::string& model, const std::string& category,
-                                      const std::stop_token& stop) {
+absl::Status FoldWatch::CheckExternalModels(Pacer& pacer) {
+  absl::Status all;
+  for (const std::string& model : engine_.models().Names()) {
+    auto* const external = engine_.models().External(model);
+    if (external == nullptr) continue;
+    bool has_compared = false;
+    const absl::Status compared = external->SampleOnce([&](const std::string& category) {
+      has_compared = true;
+      return CheckExternal(model, category, pacer);
+    });
+    all.Update(compared);
+    if (!compared.ok() || !has_compared) continue;
+    const std::string passes = absl::StrCat(kExternalPassPrefix, model, " ");
+    all.Update(progress_.Change([&](FoldRecord& record) {
+      std::erase_if(record.progress, [&](const auto& pass) { return pass.first.starts_with(passes); });
+    }));
+  }
+  return all;
+}
+
+absl::Status FoldWatch::CheckExternal(const std::string& model, const std::string& category, Pacer& pacer) {
+  if (!folds_.contains(category)) return absl::OkStatus();
   const AggregatePart& aggregate = *std::ranges::find(engine_.aggregates(), category, &AggregatePart::category);
-  if (engine_.commander(category).ops() == nullptr || aggregate.fold.instance_state != nullptr) return absl::OkStatus();
-  DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, FindDifference(aggregate, {model}, stop));
-  auto* const external = engine_.models().External(model);
-  return difference.empty() || external == nullptr ? absl::OkStatus() : external->RebuildWrong(category, program_);
+  const FoldSample sample = SampleOf(aggregate, {model}, pacer);
+  DAYBOOK_ASSIGN_OR_RETURN(std::string difference, FindInSample(sample, pacer.stop()));
+  if (difference.empty()) {
+    DAYBOOK_ASSIGN_OR_RETURN(difference,
+                             FindInAllStreams(sample, absl::StrCat(kExternalPassPrefix, model, " ", category), pacer));
+  }
+  if (difference.empty()) return absl::OkStatus();
+  if (!IsCorrected(category) && engine_.conflict().ok()) DAYBOOK_RETURN_IF_ERROR(CorrectStates(category, difference));
+  return engine_.models().External(model)->RebuildWrong(category, program_);
 }
 
-FoldSample FoldWatch::SampleOf(const AggregatePart& aggregate, const std::vector<std::string>& models) const {
+FoldSample FoldWatch::SampleOf(const AggregatePart& aggregate, const std::vector<std::string>& models,
+                               Pacer& pacer) const {
   FoldSample sample = {aggregate, *engine_.commander(aggregate.category).ops(), {}};
+  for (PartitionId one; one.value() < engine_.partitions().size(); one = one.Next())
+    sample.logs.push_back(&engine_.log(one));
+  sample.skips = [this](const StreamId& stream) { return !engine_.CheckStream(stream).ok(); };
+  sample.pause = [&pacer] { pacer.Pause(); };
   for (const std::string& model : models) {
     const auto* const external = engine_.models().External(model);
-    if (external == nullptr && std::ranges::count(unchecked_.at(aggregate.category), model) == 0) continue;
     const auto differs = [&, external, model](const StreamId& stream, const projection::internal::Refold& refold) {
       return external != nullptr ? external->HasOtherState(stream, refold)
                                  : HasOtherState(engine_, model, stream, *aggregate.fold.empty, refold);
@@ -161,47 +200,73 @@ FoldSample FoldWatch::SampleOf(const AggregatePart& aggregate, const std::vector
   return sample;
 }
 
-absl::StatusOr<std::string> FoldWatch::FindDifference(const AggregatePart& aggregate,
-                                                      const std::vector<std::string>& models,
-                                                      const std::stop_token& stop) const {
-  FoldSample sample = SampleOf(aggregate, models);
-  for (PartitionId one; one.value() < engine_.partitions().size(); one = one.Next())
-    sample.logs.push_back(&engine_.log(one));
-  sample.takes_all = record_.is_unversioned && aggregate.fold_version != 0;
-  sample.skips = [this](const StreamId& stream) { return !engine_.CheckStream(stream).ok(); };
+absl::StatusOr<std::string> FoldWatch::FindInSample(const FoldSample& sample, const std::stop_token& stop) const {
   const absl::Status reached = engine_.CheckPartitions();  // a log that was never reached looks empty
   DAYBOOK_ASSIGN_OR_RETURN(std::string difference, sample.FindDifference(stop));
   if (difference.empty()) DAYBOOK_RETURN_IF_ERROR(reached);
   return difference;
 }
 
-absl::Status FoldWatch::Correct(const std::string& category, const std::string& difference) {
+absl::StatusOr<std::string> FoldWatch::FindInAllStreams(const FoldSample& sample, const std::string& pass,
+                                                        Pacer& pacer) {
+  std::string difference;
+  for (std::size_t i = 0; i < sample.logs.size() && difference.empty(); ++i) {
+    const auto check = [&](Position after) { return sample.ComparePage(*sample.logs[i], after, pacer.stop()); };
+    DAYBOOK_ASSIGN_OR_RETURN(difference, progress_.Continue(absl::StrCat(pass, " ", i), *sample.logs[i], pacer, check));
+  }
+  return difference;
+}
+
+absl::Status FoldWatch::CorrectStates(const std::string& category, const std::string& difference) {
+  if (difference.empty()) return absl::OkStatus();
+  NoteRebuild(difference);
+  const std::vector<std::string> models = engine_.models().Names();
+  for (const std::string& model : models) {
+    if (std::ranges::count(folds_.at(category), model) > 0) DAYBOOK_RETURN_IF_ERROR(RebuildWrongModel(engine_, model));
+  }
+  DAYBOOK_RETURN_IF_ERROR(progress_.Change([&](FoldRecord& record) {
+    record.corrected_by[category] = program_;
+    engine_.commander(category).ops()->CorrectFold(record.CorrectionOf(category));
+  }));
+  for (const std::string& model : models) {
+    auto* const external = engine_.models().External(model);
+    const absl::Status marked = external == nullptr ? absl::OkStatus() : external->RebuildWrong(category, program_);
+    if (marked.ok()) continue;
+    // It finds the correction in the record.
+    Log(LogLevel::kWarning, "a read model is rebuilt when it connects",
+        {{"projection", model}, {"error", marked.ToString()}});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status FoldWatch::CorrectTags(const std::string& difference, const std::stop_token& stop) {
+  if (difference.empty()) return absl::OkStatus();
+  registry_->lacks_tags = true;
+  NoteRebuild(difference);
+  DAYBOOK_RETURN_IF_ERROR(progress_.Change([this](FoldRecord& record) {
+    record.corrected_by[kTagsEntry] = program_;
+    record.progress[kTagRepairPass] = 0;
+  }));
+  for (const TagCheck& tags : TagChecks())
+    DAYBOOK_RETURN_IF_ERROR(tags.Repair(stop));  // unpaced, because commands wait
+  registry_->lacks_tags = false;
+  return progress_.Finish(kTagRepairPass);
+}
+
+void FoldWatch::NoteRebuild(const std::string& difference) {
   Log(LogLevel::kWarning, "rebuilding " + difference);
-  FoldRecord corrected = record_;
-  corrected.corrected_by[category] = program_;
-  for (const std::string& model : engine_.models().Names()) {
-    if (std::ranges::count(unchecked_.at(category), model) > 0)
-      DAYBOOK_RETURN_IF_ERROR(RebuildWrongModel(engine_, model));
-  }
-  engine_.commander(category).ops()->CorrectFold(corrected.CorrectionOf(category));
-  record_ = std::move(corrected);
-  {
-    const absl::MutexLock lock(&mu_);
-    differences_.insert("this start has rebuilt " + difference);
-  }
-  return record_.Write(engine_.directory().path);
+  Note(difference, "this start has rebuilt " + difference);
+}
+
+void FoldWatch::Note(const std::string& subject, const std::string& text) {
+  const absl::MutexLock lock(&mu_);
+  notes_.erase(subject);
+  if (!text.empty()) notes_.emplace(subject, text);
 }
 
 std::string FoldWatch::report() const {
   const absl::MutexLock lock(&mu_);
-  std::vector<std::string> parts(differences_.begin(), differences_.end());
-  if (!feed_error_.ok()) {
-    parts.push_back(
-        absl::StrCat("the state rows are not compared with this program's Evolve yet. That needs all events, "
-                     "so set --writes_address if some have expired. The cause: ",
-                     feed_error_.message()));
-  }
-  return absl::StrJoin(parts, "; ");
+  return absl::StrJoin(notes_, "; ", [](std::string* out, const auto& note) { out->append(note.second); });
 }
 
 }  // namespace daybook::app::internal

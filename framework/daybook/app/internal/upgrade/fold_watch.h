@@ -2,8 +2,6 @@
 #define DAYBOOK_APP_INTERNAL_UPGRADE_FOLD_WATCH_H_
 
 #include <map>
-#include <optional>
-#include <set>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -13,53 +11,66 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/engine.h"
-#include "daybook/app/internal/upgrade/feed_sample.h"
-#include "daybook/app/internal/upgrade/fold_record.h"
+#include "daybook/app/internal/upgrade/check_progress.h"
+#include "daybook/app/internal/upgrade/fold_sample.h"
+#include "daybook/app/internal/upgrade/pacer.h"
+#include "daybook/app/internal/upgrade/tag_check.h"
 
 namespace daybook::app::internal {
 
-// Takes a FoldSample of each aggregate when a new program runs on a data directory. A difference is handled like a
-// raised kFoldVersion, at most once per program. A query service samples its own events, so the order of upgrades does
-// not matter. It leaves the external models to the command side, which writes them.
+// Compares the rows, snapshots and tags of a data directory with what a new build makes of the events. Samples come
+// first, because they find most changes within a second. Complete passes follow, and continue after a restart. A
+// difference is handled like a raised version, once per build. A query service compares its own rows, and leaves the
+// external models to the command side, which writes them.
 //
-// Thread safety: one thread at a time; report() from any. The engine outlives it.
+// Thread safety: one thread for Check, and one for CheckExternalModels; the other methods from any. The engine
+// outlives it.
 class FoldWatch {
  public:
   // Applies the recorded corrections, so create it before any state is loaded. `program` identifies the build.
   FoldWatch(const ServiceParts& parts, Engine& engine, std::string program);
 
+  // Returns whether another build may have written the data.
+  bool is_new_build() const { return is_new_build_; }
   // Call it again after an error. It skips what it has finished.
-  absl::Status Check(const std::stop_token& stop);
-  // Samples the external models again whenever they ask for it, until the stop. Call it once Check has succeeded.
-  void WatchExternalModels(const std::stop_token& stop);
-  // Releases what an unfinished Check holds of a query service's event source.
-  void CloseFeed() { feed_.reset(); }
-  // Describes the differences, and why a query service cannot look for them; "" if there is nothing to say.
+  absl::Status Check(Pacer& pacer);
+  // Compares the external models that ask for it. They do so again after a restore of their database.
+  absl::Status CheckExternalModels(Pacer& pacer);
+  // Describes the differences, and what cannot be compared; "" if there is nothing to say.
   std::string report() const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
   bool IsCorrected(const std::string& category) const;
-  FoldSample SampleOf(const AggregatePart& aggregate, const std::vector<std::string>& models) const;
-  absl::Status CheckLogs(const std::stop_token& stop);
-  absl::Status CheckFeeds(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
-  absl::Status CheckFeed(projection::EventSource& source, const std::stop_token& stop);
-  absl::Status CheckAggregate(const AggregatePart& aggregate, const std::stop_token& stop);
-  absl::StatusOr<std::string> FindDifference(const AggregatePart& aggregate, const std::vector<std::string>& models,
-                                             const std::stop_token& stop) const;
-  absl::Status CheckExternal(const std::string& model, const std::string& category, const std::stop_token& stop);
-  absl::Status Correct(const std::string& category, const std::string& difference) ABSL_LOCKS_EXCLUDED(mu_);
+  FoldSample SampleOf(const AggregatePart& aggregate, const std::vector<std::string>& models, Pacer& pacer) const;
+  std::vector<TagCheck> TagChecks() const;
+
+  absl::Status CheckSamples(Pacer& pacer);
+  absl::Status CheckAllTags(Pacer& pacer);
+  absl::Status CheckAllRows(Pacer& pacer);
+  absl::Status CheckAllSnapshots(Pacer& pacer);
+  absl::Status CheckExternal(const std::string& model, const std::string& category, Pacer& pacer);
+  absl::StatusOr<std::string> FindInSample(const FoldSample& sample, const std::stop_token& stop) const;
+  absl::StatusOr<std::string> FindInAllStreams(const FoldSample& sample, const std::string& pass, Pacer& pacer);
+
+  // These do nothing if `difference` is empty.
+  absl::Status CorrectStates(const std::string& category, const std::string& difference);
+  absl::Status CorrectTags(const std::string& difference, const std::stop_token& stop);
+  void NoteRebuild(const std::string& difference) ABSL_LOCKS_EXCLUDED(mu_);
+  // Replaces what report() says about `subject`.
+  void Note(const std::string& subject, const std::string& text) ABSL_LOCKS_EXCLUDED(mu_);
 
   Engine& engine_;
   const std::string program_;
-  FoldRecord record_;
-  std::map<std::string, std::vector<std::string>>
-      unchecked_;  // the categories, with the embedded models that fold them
-  std::size_t feeds_checked_ = 0;
-  std::optional<FeedSample> feed_;  // of the next partition
+  CheckProgress progress_;
+  // Constant after construction.
+  bool is_new_build_ = false;
+  std::map<std::string, std::vector<std::string>> folds_;     // the categories, with the embedded models that fold them
+  const runtime::internal::OpsRegistry* registry_ = nullptr;  // null if this process stores no tags
+  // Only Check uses it.
+  bool has_sampled_ = false;
 
   mutable absl::Mutex mu_;
-  std::set<std::string> differences_ ABSL_GUARDED_BY(mu_);
-  absl::Status feed_error_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string, std::string> notes_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace daybook::app::internal

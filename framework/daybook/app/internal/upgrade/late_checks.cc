@@ -1,5 +1,6 @@
 #include "daybook/app/internal/upgrade/late_checks.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -14,9 +15,15 @@
 #include "daybook/base/log.h"
 
 namespace daybook::app::internal {
+namespace {
+
+// The start of a new build waits at most this long for the comparison, which runs at full speed meanwhile.
+constexpr absl::Duration kStartDelayMax = absl::Milliseconds(1500);
+
+}  // namespace
 
 LateChecks::LateChecks(const ServiceParts& parts, Engine& engine, std::shared_ptr<PlacementGuard> placement)
-    : placement_(std::move(placement)) {
+    : engine_(engine), placement_(std::move(placement)) {
   if (placement_ != nullptr) {  // a sweep would miss the other branches of a split stream
     const LogReader::Progress progress = [guard = placement_](const ErasingEvent& event) {
       const absl::Status placed = guard->CheckStream(event.stream);
@@ -29,30 +36,67 @@ LateChecks::LateChecks(const ServiceParts& parts, Engine& engine, std::shared_pt
 
 void LateChecks::Start() {
   if (placement_ == nullptr && !folds_) return;
-  thread_ = daybook::internal::StartThread("late-checks", [this](const std::stop_token& stop) {
-    daybook::internal::Backoff backoff(absl::Milliseconds(200), absl::Seconds(20));
-    absl::Duration warn_at = MonotonicNow() + absl::Minutes(1);
-    while (true) {
-      const absl::Duration begun = MonotonicNow();
-      const absl::Status checked = Check(stop);
-      if (checked.ok()) break;
-      if (MonotonicNow() >= warn_at) {
-        warn_at += absl::Minutes(10);
-        Log(LogLevel::kWarning, "the program is not fully compared with its data yet; retrying",
-            {{"error", checked.ToString()}});
-      }
-      // A costly attempt is repeated less often.
-      if (daybook::internal::WaitForStop(stop, backoff.Next() + (MonotonicNow() - begun))) return;
+  const bool is_new_build = folds_ && folds_->is_new_build();
+  start_deadline_ = MonotonicNow() + kStartDelayMax;
+  thread_ = daybook::internal::StartThread("late-checks", [this](const std::stop_token& stop) { Run(stop); });
+  const auto is_external = [this](const std::string& model) { return engine_.models().External(model) != nullptr; };
+  const bool has_external =
+      folds_ && !engine_.has_external_events() && std::ranges::any_of(engine_.models().Names(), is_external);
+  if (has_external) {
+    external_thread_ =
+        daybook::internal::StartThread("external-checks", [this](const std::stop_token& stop) { RunExternal(stop); });
+  }
+  if (!is_new_build) return;
+  has_tried_.SleepAtMost(start_deadline_ - MonotonicNow());
+  if (has_external && !engine_.directory().is_new) has_checked_external_.SleepAtMost(start_deadline_ - MonotonicNow());
+}
+
+void LateChecks::Run(const std::stop_token& stop) {
+  daybook::internal::Backoff backoff(absl::Milliseconds(200), absl::Seconds(20));
+  absl::Duration warn_at = MonotonicNow() + absl::Minutes(1);
+  while (true) {
+    const absl::Duration begun = MonotonicNow();
+    const absl::Status checked = Check(stop);
+    has_tried_.Wake();
+    if (checked.ok() || stop.stop_requested()) break;
+    if (MonotonicNow() >= warn_at) {
+      warn_at = MonotonicNow() + absl::Minutes(10);
+      Log(LogLevel::kWarning, "the program is not fully compared with its data yet; retrying",
+          {{"error", checked.ToString()}});
     }
-    if (folds_) folds_->WatchExternalModels(stop);
-    // A program may exit without stopping its engine, and ThreadSanitizer reports an ended thread as leaked then.
-    daybook::internal::WaitForStop(stop, absl::InfiniteDuration());
-  });
+    // A costly attempt is repeated less often.
+    daybook::internal::WaitForStop(stop, backoff.Next() + std::min(MonotonicNow() - begun, absl::Minutes(1)));
+    if (stop.stop_requested()) return;
+  }
+  // A program may exit without stopping its engine, and ThreadSanitizer reports an ended thread as leaked then.
+  daybook::internal::WaitForStop(stop, absl::InfiniteDuration());
+}
+
+void LateChecks::RunExternal(const std::stop_token& stop) {
+  absl::Duration warn_at = MonotonicNow() + absl::Minutes(1);
+  absl::Duration pause;
+  while (!daybook::internal::WaitForStop(stop, pause)) {
+    const absl::Duration begun = MonotonicNow();
+    Pacer pacer(stop, start_deadline_);
+    const absl::Status checked = folds_->CheckExternalModels(pacer);
+    pause = begun < start_deadline_ && !checked.ok() ? absl::Milliseconds(50) : absl::Seconds(1);
+    if (checked.ok()) {
+      has_checked_external_.Wake();
+      warn_at = MonotonicNow() + absl::Minutes(1);
+      continue;
+    }
+    pause += std::min(MonotonicNow() - begun, absl::Minutes(1));
+    if (stop.stop_requested() || begun < warn_at) continue;
+    warn_at = begun + absl::Minutes(10);
+    Log(LogLevel::kWarning, "an external read model is not compared with this build yet; retrying",
+        {{"error", checked.ToString()}});
+  }
 }
 
 void LateChecks::Stop() {
+  external_thread_.request_stop();
   thread_ = {};
-  if (folds_) folds_->CloseFeed();
+  external_thread_ = {};
 }
 
 absl::Status LateChecks::Check(const std::stop_token& stop) {
@@ -62,7 +106,8 @@ absl::Status LateChecks::Check(const std::stop_token& stop) {
     if (!placed.ok()) Log(LogLevel::kError, "this instance must not serve", {{"error", placed.ToString()}});
     if (!placement_->has_checked_all()) all = absl::UnavailableError("a partition cannot be read");
   }
-  if (folds_) all.Update(folds_->Check(stop));
+  Pacer pacer(stop, start_deadline_);
+  if (folds_) all.Update(folds_->Check(pacer));
   return all;
 }
 

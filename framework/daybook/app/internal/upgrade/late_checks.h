@@ -11,11 +11,12 @@
 #include "daybook/app/engine.h"
 #include "daybook/app/internal/upgrade/fold_watch.h"
 #include "daybook/app/internal/upgrade/placement_guard.h"
+#include "daybook/base/internal/wait.h"
 
 namespace daybook::app::internal {
 
 // Finishes the comparison of a program with its data in the background: the placement in logs that the start could not
-// reach, and the sample of folds.
+// reach, and what a new build makes of the events.
 //
 // Thread safety: Start and Stop from one thread; the other methods from any. The engine outlives it.
 class LateChecks {
@@ -23,6 +24,7 @@ class LateChecks {
   // Create it before any state is loaded. `placement` may be null.
   LateChecks(const ServiceParts& parts, Engine& engine, std::shared_ptr<PlacementGuard> placement);
 
+  // For a new build, it blocks until the comparison has ended, but for less than two seconds.
   void Start();
   void Stop();
 
@@ -30,11 +32,18 @@ class LateChecks {
   std::string report() const;
 
  private:
+  void Run(const std::stop_token& stop);
+  void RunExternal(const std::stop_token& stop);
   absl::Status Check(const std::stop_token& stop);
 
+  Engine& engine_;
   const std::shared_ptr<PlacementGuard> placement_;
   std::optional<FoldWatch> folds_;  // unless the data is in memory
+  absl::Duration start_deadline_;   // monotonic
+  daybook::internal::Waker has_tried_;
+  daybook::internal::Waker has_checked_external_;
   std::jthread thread_;
+  std::jthread external_thread_;  // a database that is down must not hold up the other checks
 };
 
 }  // namespace daybook::app::internal

@@ -25,4 +25,12 @@ absl::Status SampleLog(store::EventStore& log, std::uint64_t runs,
   return absl::OkStatus();
 }
 
+absl::Status ReadLogPage(store::EventStore& log, Position after,
+                         absl::FunctionRef<void(const store::EventView&)> each) {
+  return store::internal::ForEachEvent(*log.ReadAll(after.Next()), [&](const store::EventView& event) {
+    each(event);
+    return event.position < after.Plus(kLogPageEvents);
+  });
+}
+
 }  // namespace daybook::app::internal

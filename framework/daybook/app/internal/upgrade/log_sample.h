@@ -14,6 +14,10 @@ namespace daybook::app::internal {
 absl::Status SampleLog(store::EventStore& log, std::uint64_t runs,
                        absl::FunctionRef<void(const store::EventView&)> each);
 
+// Calls `each` with the events of one page. Long passes read in pages, because an open cursor would hold up sweeps.
+inline constexpr std::uint64_t kLogPageEvents = 2048;
+absl::Status ReadLogPage(store::EventStore& log, Position after, absl::FunctionRef<void(const store::EventView&)> each);
+
 }  // namespace daybook::app::internal
 
 #endif  // DAYBOOK_APP_INTERNAL_UPGRADE_LOG_SAMPLE_H_

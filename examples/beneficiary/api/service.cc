@@ -209,11 +209,12 @@ absl::StatusOr<ListPage> Service::AppendReviews(const app::Caller& caller, Revie
 absl::StatusOr<ConflictPage> Service::Conflicts(const app::Caller& caller, ConflictsRequest request) const {
   if (!request.client_id.empty() && !caller.readable.Contains(request.client_id)) return Denied();
   DAYBOOK_RETURN_IF_ERROR(pipeline_.CheckModel(ConflictProjection::kName));
+  DAYBOOK_RETURN_IF_ERROR(pipeline_.MissingChanges(ConflictProjection::kName, caller).status());
   request.may_read = [&](std::string_view client_id) { return caller.readable.Contains(client_id); };
   return queries_.conflicts().Page(request);
 }
 
-std::uint64_t Service::MissingFromLists(const app::Caller& caller) const {
+absl::StatusOr<std::uint64_t> Service::MissingFromLists(const app::Caller& caller) const {
   return pipeline_.MissingChanges(ListProjection::kName, caller);
 }
 

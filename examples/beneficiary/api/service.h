@@ -115,8 +115,8 @@ class Service {
                                       std::string& out) const;
   // What was overwritten, of the clients that the caller may read.
   absl::StatusOr<ConflictPage> Conflicts(const daybook::app::Caller& caller, ConflictsRequest request) const;
-  // How many changes lists do not show, because they could not be applied. At most 1 for a restricted caller.
-  std::uint64_t MissingFromLists(const daybook::app::Caller& caller) const;
+  // Call it before reading a list. It is Pipeline::MissingChanges, so it refuses a list that would be incomplete.
+  absl::StatusOr<std::uint64_t> MissingFromLists(const daybook::app::Caller& caller) const;
   absl::StatusOr<CompatPage> CompatPageOf(const daybook::app::Caller& caller, const CompatRequest& request) const;
 
  private:

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "daybook/app/conditions.h"
 #include "daybook/app/internal/api/authentication.h"
 #include "daybook/base/check.h"
 #include "daybook/base/reason.h"
@@ -154,6 +155,7 @@ absl::StatusOr<Caller> Admission::Admit(std::string_view edge, Values values, st
   absl::StatusOr<Caller> caller =
       options_.authentication ? AdmitAuthenticated(values, peer) : AdmitByHeaders(values, peer);
   if (!caller.ok() && options_.on_refused) options_.on_refused(edge, ReasonOf(caller.status()));
+  if (caller.ok()) caller->accepts_partial_results = Prefer::Parse(values("Prefer")).value_or(Prefer()).is_lenient;
   return caller;
 }
 

@@ -51,6 +51,7 @@ struct Caller {
   RoleSet roles = {};
   absl::Time expires_at = absl::InfiniteFuture();  // of its credential; its subscriptions end then
   bool is_read_only = false;                       // it may send no command, whatever its roles
+  bool accepts_partial_results = false;            // its request has `Prefer: handling=lenient`
 
   // Returns a caller with every right, as in a service without access control.
   static Caller Unlimited(std::string name = "anonymous") {

@@ -180,6 +180,7 @@ bool NoneMatchNames(const std::vector<std::string_view>& headers, std::string_vi
 
 absl::StatusOr<Prefer> Prefer::Parse(const std::vector<std::string_view>& headers) {
   Prefer prefer;
+  bool has_handling = false;
   for (const std::string_view header : headers) {
     const auto preferences = SplitUnquoted(header, ",;");
     if (!preferences) {
@@ -194,6 +195,8 @@ absl::StatusOr<Prefer> Prefer::Parse(const std::vector<std::string_view>& header
       if (absl::EqualsIgnoreCase(ToAbsl(name), "wait")) {
         const std::optional<int> seconds = ParseSeconds(value);
         if (seconds && !prefer.wait) prefer.wait = absl::Seconds(*seconds);  // RFC 7240: the first one counts
+      } else if (absl::EqualsIgnoreCase(ToAbsl(name), "handling")) {
+        if (!std::exchange(has_handling, true)) prefer.is_lenient = value == "lenient";
       } else if (absl::EqualsIgnoreCase(ToAbsl(name), "models") && prefer.models.empty()) {
         for (absl::string_view model : absl::StrSplit(ToAbsl(value), absl::ByAnyChar(", "), absl::SkipEmpty())) {
           prefer.models.emplace_back(model);

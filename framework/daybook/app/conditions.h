@@ -61,6 +61,7 @@ bool NoneMatchNames(const std::vector<std::string_view>& headers, std::string_vi
 struct Prefer {
   std::optional<absl::Duration> wait;  // absent: respond as soon as the command is accepted
   std::vector<std::string> models;     // empty: all
+  bool is_lenient = false;             // handling=lenient: a read accepts partial results
 
   // Ignores preferences that cannot be met, as the RFC requires, and caps the wait at kWaitSecondsMax.
   // kInvalidArgument: a quotation mark is not closed, so the preferences cannot be separated.

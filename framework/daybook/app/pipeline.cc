@@ -337,8 +337,9 @@ absl::Status Pipeline::CheckParked(std::string_view model, std::string_view id) 
                       model);
 }
 
-std::uint64_t Pipeline::MissingChanges(std::string_view model, const Caller& caller) const {
+absl::StatusOr<std::uint64_t> Pipeline::MissingChanges(std::string_view model, const Caller& caller) const {
   const std::uint64_t parked = impl_->models.ParkedEvents(model);
+  if (parked > 0 && !caller.accepts_partial_results) return internal::ResultLacksChanges(model);
   return caller.readable.IsAll() ? parked : std::min<std::uint64_t>(parked, 1);
 }
 

@@ -140,8 +140,9 @@ class Pipeline {
   // Returns CHANGES_PARKED if events of the aggregate `id` are parked. Call it before reading the row, but reveal the
   // error only to a caller who may read that row.
   absl::Status CheckParked(std::string_view model, std::string_view id) const;
-  // Returns a list's Missing-Changes: at most 1 for a restricted caller. Call it before reading the list.
-  std::uint64_t MissingChanges(std::string_view model, const Caller& caller) const;
+  // Call it before reading a list. While events are parked, it fails with CHANGES_PARKED unless the caller accepts
+  // partial results. It then returns the list's Missing-Changes: at most 1 for a restricted caller.
+  absl::StatusOr<std::uint64_t> MissingChanges(std::string_view model, const Caller& caller) const;
 
   // Internal to this module: Execute without types. Unless the write creates, `submit` is called at most once, and
   // before this returns.

@@ -9,7 +9,7 @@ daybook_module(runtime
           internal/find_outcome.cc internal/load_state.cc internal/outcome_codec.cc internal/request_queue.cc
           internal/snapshot_writer.cc internal/staged_tags.cc internal/state_cache.cc internal/stream_reader.cc
           internal/spare_rows.cc internal/trace_request.cc command_source.cc remote_partition.cc internal/replayer.cc
-          internal/trial_partition.cc internal/follow_ups.cc internal/request_without_tags.cc
+          internal/trial_partition.cc internal/follow_ups.cc internal/request_without_tags.cc internal/nul_check.cc
           internal/spill_file.cc internal/state_copies.cc internal/cached_parts.cc internal/outbox_cursors.cc
           internal/quiet_snapshots.cc
   PUBLIC daybook::store daybook::codec

@@ -244,7 +244,8 @@ class ErasureTest(Accounts):
         self.restore(self.register)
         self.assertIn("other", self.send("GET", f"/accounts/{other}")[1])
         self.assertIn("other", self.send("GET", f"/accounts/{other}/history")[1])
-        status, headers, body = self.service.request("GET", "/accounts", STAFF)
+        self.assertIn("erasures-missing", self.send("GET", "/accounts")[1])
+        status, headers, body = self.service.request("GET", "/accounts", STAFF | {"Prefer": "handling=lenient"})
         self.assertEqual((status, headers["Missing-Changes"], [row["id"] for row in json.loads(body)["items"]]),
                          (200, "1", [other]))
         self.assertIn("erasures-missing", self.send("GET", f"/accounts/{erased}")[1])

@@ -202,6 +202,26 @@ class UpgradeTest(Case):
         self.server.sql(restore)
         wait_for(lambda: service.cents("a") == 10, "another sample finds the difference")
 
+    def test_other_statements_rebuild_once(self):
+        self.use_another_build()
+        self.assert_release(5, 0)
+        self.use_another_build()
+        self.sql("UPDATE wallets_totals_v1.daybook_folds SET value = value || '00000' WHERE name LIKE 'witness %'; "
+                 "UPDATE entry SET cents = 50")
+        service = self.start("--partitions=2")
+        wait_for(lambda: service.rebuilds() == 1, "the difference is found")
+        self.wait_total(service, 5)
+        service.stop()
+        self.assert_release(5, 0)
+
+    def test_another_schema_is_refused(self):
+        self.sql("UPDATE wallets_totals_v1.daybook_folds SET value = 'other' WHERE name = 'schema'")
+        start = subprocess.run([self.binary, f"--data_dir={self.folder / 'data'}", "--partitions=2",
+                                f"--postgres_url={self.server.url('test')}",
+                                *(f"--{port}_address=127.0.0.1:0" for port in ("http", "grpc", "admin"))],
+                               capture_output=True, text=True, timeout=60, check=False)
+        self.assertRegex(start.stderr, "totals.v1 .* another kSchema.*DROP SCHEMA wallets_totals_v1")
+
     def test_a_rebuilt_row_has_another_etag(self):
         def revalidate(cents, etag, *flags):
             service = self.start("--partitions=2", "--view", *flags)
@@ -271,7 +291,7 @@ class ParkingTest(Case):
     def test_a_corrected_row_is_released_although_it_shares_commands_with_a_refused_one(self):
         service = self.start().wait_caught_up()
         for wallet in ("a1", "a2"):
-            service.send(wallet, "describe", {"details": {"user": "\0"}})
+            service.send(wallet, "describe", {"details": {"user": "␀"}})
         token = service.send("a1", "pay", {"to": "a2", "cents": 1})[1]
         service.send("a1", "describe", {"details": {"user": "Ann"}})
         retried = service.admin("POST", "/models/balances.v1/parked:retry?all")
@@ -281,18 +301,25 @@ class ParkingTest(Case):
     def test_a_drop_still_applies_an_erasure(self):
         service = self.start().wait_caught_up()
         service.send("a", "describe", {"details": {"user": "Marker"}})
-        service.send("a", "describe", {"details": {"user": "A\0nn"}})
+        service.send("a", "describe", {"details": {"user": "A␀nn"}})
         service.send("a", "forget")
         service.admin("POST", "/models/balances.v1/parked:drop?all")
         self.assertNotIn("Marker", self.sql("TABLE wallet"))
 
+    def test_a_command_with_nul_is_refused(self):
+        service = self.start().wait_caught_up()
+        for details in ({"user": "A\0nn"}, {"labels": ["a", "\0"]}, {"counts": {"\0": 1}}, {"address": {"city": "\0"}}):
+            status, _, body = service.send("a", "describe", {"details": details})
+            self.assertEqual((status, "nul-in-text" in str(body)), (400, True))
+
     def test_nul_is_parked_until_a_later_event_replaces_it(self):
         service = self.start().wait_caught_up()
-        _, token, outcome = service.send("a", "describe", {"details": {"user": "A\0nn"}})
+        _, token, outcome = service.send("a", "describe", {"details": {"user": "A␀nn"}})
         self.assertIn("balances.v1", outcome["pending"])
-        service.send("b", "describe", {"details": {"labels": ["\0"]}})
+        service.send("b", "describe", {"details": {"labels": ["␀"]}})
         self.assertEqual(service.get("/wallet?id=a", token), "CHANGES_PARKED")
         self.assertEqual(service.get("/wallet?id=c", service.deposit("c", 1))["cents"], 1)
+        self.assertEqual(service.get("/wallet?id=c", handling="strict"), "CHANGES_PARKED")
         self.assertRegex(str(service.admin("GET", "/models/balances.v1/parked")), "wallet/a.*NUL.*wallet/b.*22P05")
         letter = service.admin("GET", "/dead-letters")["letters"][0]["id"]
         self.assertIn("wallets.v1.Described", str(service.admin("GET", f"/dead-letters/{letter}")))

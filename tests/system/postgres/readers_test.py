@@ -138,7 +138,7 @@ class PostgresTest(ModelContract):
         return list(map(int, self.sql(f"SELECT step FROM trail WHERE id = '{wallet}' ORDER BY number").split()))
 
     def test_a_corrected_row_releases_the_statements_that_do_not_need_it(self) -> None:
-        self.send("a", "describe", details={"user": "\0"})
+        self.send("a", "describe", details={"user": "␀"})
         self.send("a", "deposit", cents=1)
         wait_for(lambda: "NUL" in self.report(), "it is parked")
         self.send("a", "describe", **PERSONAL)

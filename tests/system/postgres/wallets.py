@@ -60,9 +60,10 @@ class Wallets(Service):
         assert status < 300, body
         return token
 
-    def get(self, target, token=None):
+    def get(self, target, token=None, handling="lenient"):
         """Returns the body, or else the error's reason."""
-        status, _, text = self.request("GET", target, {"Consistency-Token": token} if token else {}, timeout=60)
+        headers = {"Prefer": f"handling={handling}"} | ({"Consistency-Token": token} if token else {})
+        status, _, text = self.request("GET", target, headers, timeout=60)
         body = json.loads(text)
         return body if status == 200 else body["type"].split(":")[-1].upper().replace("-", "_")
 

@@ -111,7 +111,12 @@ class Client:
         path = ROUTES[route].format(wallet=wallet, caller=caller, marker=self.history.markers[wallet][:-2],
                                     client=CLIENTS[owner_of(wallet) if caller == "staff" else caller])
         start, fold = time.monotonic(), self.deployment.fold
-        response = self.request(node, caller, f"GET {path}", None, {"Consistency-Token": after.token} if after else {})
+        headers = {"Consistency-Token": after.token} if after else {}
+        response = self.request(node, caller, f"GET {path}", None, headers)
+        if "Missing-Changes" in response.headers:
+            self.report.violate(2, "partial_result", f"{caller}'s GET {path} at {node} lacks changes")
+        if response.status == 503:
+            response = self.request(node, caller, f"GET {path}", None, headers | {"Prefer": "handling=lenient"})
         rows = rows_in(route, wallet, json.loads(response.body)) if response.status == 200 else []
         if response.status not in (*RETRIABLE, 200, 403, 404):
             self.report.violate(2, "read_fails", f"{caller}'s GET {path} at {node} gets {response}")

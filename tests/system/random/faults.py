@@ -16,7 +16,7 @@ from tests.system.random.servers import DATABASE
 from tests.system.random.supervised import Supervised
 from tests.system.random.workload import VICTIM
 
-BAD_NOTES = {"projection_throws": "projection", "outbox_throws": "outbox", "unstorable_row": "NUL \0"}
+BAD_NOTES = {"projection_throws": "projection", "outbox_throws": "outbox", "unstorable_row": "NUL!"}
 WRITING = (*BAD_NOTES, "kafka_refuses")  # these faults include a write, so they come first in their round
 REFUSED_BYTES = 5000
 DISKS = {"full_disk": Disk.FULL, "hanging_disk": Disk.HANGING, "failing_sync": Disk.FAILING_SYNC}

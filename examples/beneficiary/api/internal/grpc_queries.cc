@@ -113,7 +113,7 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
         [this, context, wanted, response](const app::Caller& caller) -> absl::Status {
           if (!wanted.ok()) return wanted.status();
           std::string page;
-          TellMissing(caller, context);
+          DAYBOOK_RETURN_IF_ERROR(TellMissing(caller, context));
           DAYBOOK_RETURN_IF_ERROR(service_.AppendList(caller, *wanted, page).status());
           return PageFromJson(service_, page, *response);
         },
@@ -129,7 +129,7 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
           ReviewsRequest reviews;
           DAYBOOK_RETURN_IF_ERROR(ReadPlace(*request, reviews));
           std::string page;
-          TellMissing(caller, context);
+          DAYBOOK_RETURN_IF_ERROR(TellMissing(caller, context));
           DAYBOOK_RETURN_IF_ERROR(service_.AppendReviews(caller, std::move(reviews), page).status());
           return PageFromJson(service_, page, *response);
         },
@@ -197,9 +197,10 @@ class Queries : public v1::BeneficiaryQueries::CallbackService {
 
  private:
   // Says how many changes a list may lack. Before the list is read.
-  void TellMissing(const app::Caller& caller, CallbackServerContext* context) const {
-    const std::uint64_t missing = service_.MissingFromLists(caller);
+  absl::Status TellMissing(const app::Caller& caller, CallbackServerContext* context) const {
+    DAYBOOK_ASSIGN_OR_RETURN(const std::uint64_t missing, service_.MissingFromLists(caller));
     if (missing > 0) context->AddTrailingMetadata("missing-changes", std::to_string(missing));
+    return absl::OkStatus();
   }
 
   absl::StatusOr<daybook::LogPlaces> PlacesOf(const std::string& token) const {

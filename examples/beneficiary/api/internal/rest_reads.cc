@@ -94,9 +94,10 @@ absl::StatusOr<ListRequest> ReadListRequest(const http::Request& request) {
 }
 
 // `missing`: how many changes the list may lack, as asked before it was read.
-http::Response AsList(std::string body, std::uint64_t missing) {
+Answer AsList(std::string body, const absl::StatusOr<std::uint64_t>& missing) {
+  if (!missing.ok()) return ProblemOfStatus(missing.status());
   http::Response response(http::StatusCode::kOk, http::kJson, std::move(body));
-  if (missing > 0) response.AddHeader("Missing-Changes", std::to_string(missing));
+  if (*missing > 0) response.AddHeader("Missing-Changes", std::to_string(*missing));
   return response;
 }
 
@@ -109,7 +110,7 @@ void ListBeneficiaries(const SharedContext& context, const app::Caller& caller, 
       context, ListProjection::kName, caller, std::move(request), std::move(responder),
       [context, list = *std::move(list)](const app::Caller& of, const http::Request&) -> Answer {
         std::string body;
-        const std::uint64_t missing = context->service.MissingFromLists(of);
+        const absl::StatusOr<std::uint64_t> missing = context->service.MissingFromLists(of);
         const absl::StatusOr<ListPage> page = context->service.AppendList(of, list, body);
         if (!page.ok()) return ProblemOfStatus(page.status());
         return AsList(std::move(body), missing);
@@ -123,7 +124,7 @@ Answer ListScreeningReviews(const Service& service, const app::Caller& caller, c
   ReviewsRequest reviews;
   if (const absl::Status place = ReadPlace(*query, reviews); !place.ok()) return ProblemOfStatus(place);
   std::string body;
-  const std::uint64_t missing = service.MissingFromLists(caller);
+  const absl::StatusOr<std::uint64_t> missing = service.MissingFromLists(caller);
   const absl::StatusOr<ListPage> page = service.AppendReviews(caller, std::move(reviews), body);
   if (!page.ok()) return ProblemOfStatus(page.status());
   return AsList(std::move(body), missing);

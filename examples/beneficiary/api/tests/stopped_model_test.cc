@@ -95,7 +95,10 @@ TEST_F(StoppedModelTest, ADamagedEventTouchesItsBeneficiaryOnly) {
   const app::Caller other = {"other", app::ClientSet::Of({"EBPCLI000002"}), {}};
   EXPECT_EQ(service_->Get(other, id).status(), service_->Get(other, "1").status());
   EXPECT_EQ(service_->Validation(other, id).status(), service_->Validation(other, "1").status());
-  EXPECT_EQ(service_->MissingFromLists(caller_), 1u);
+  EXPECT_EQ(ReasonOf(service_->MissingFromLists(caller_).status()), "CHANGES_PARKED");
+  app::Caller lenient = caller_;
+  lenient.accepts_partial_results = true;
+  EXPECT_EQ(service_->MissingFromLists(lenient).value(), 1U);
   // Clients and beneficiaries share its rows, so it cannot leave one out.
   EXPECT_EQ(ReasonOf(engine_->models().WaitUntil("compat.v2", last, kLimit)), "PROJECTION_STOPPED");
 }

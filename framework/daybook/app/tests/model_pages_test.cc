@@ -96,10 +96,11 @@ TEST_F(ModelPagesTest, AParkedChangeIsNeverMissingWithoutAWord) {
   const Headers token = {{"Consistency-Token", std::string(weighed.Header("Consistency-Token"))}};
   EXPECT_THAT(Send("GET", other, "", token).body, HasSubstr("changes-parked"));
   // The list has a read model of its own, which nobody has waited for.
-  EXPECT_TRUE(testing::Eventually([&] {
-    const auto list = Send("GET", "/clients/ACME/parcels");
-    return list.status == 200 && list.Header("Missing-Changes") == "1";
-  }));
+  EXPECT_TRUE(testing::Eventually([&] { return Send("GET", "/clients/ACME/parcels").status == 503; }));
+  const auto partial = Send("GET", "/clients/ACME/parcels", "", {{"Prefer", "wait=1, handling=lenient"}});
+  EXPECT_EQ(partial.status, 200);
+  EXPECT_EQ(partial.Header("Missing-Changes"), "1");
+  EXPECT_EQ(Send("GET", "/clients/ACME/parcels", "", {{"Prefer", "handling=strict, handling=lenient"}}).status, 503);
 }
 
 TEST_F(ModelPagesTest, OperatorsSeeAndReleaseWhatIsParked) {

@@ -16,6 +16,7 @@
 #include "daybook/codec/envelope.h"
 #include "daybook/runtime/internal/leader_input.h"
 #include "daybook/runtime/internal/load_state.h"
+#include "daybook/runtime/internal/nul_check.h"
 #include "daybook/runtime/internal/outcome_codec.h"
 
 namespace daybook::runtime::internal {
@@ -189,6 +190,7 @@ absl::StatusOr<CommandOutcome> Decider::DecideOne(Request& request, Work& work) 
 }
 
 absl::StatusOr<CommandOutcome> Decider::DecideOn(Request& request, CachedState& state, Work& work) {
+  DAYBOOK_RETURN_IF_ERROR(CheckNoNul(request));
   const CommandOptions& options = request.options;
   Context context;
   context.now = now_;

@@ -76,6 +76,7 @@ struct Wallet {
   }
   static void Evolve(State& state, const v1::Posted& event) {
     if (!event.effects().note().empty()) state.set_note(event.effects().note());
+    if (state.note() == "NUL!") state.mutable_note()->push_back('\0');  // no command may contain it
     Append(state, event);
   }
   static void Evolve(State& state, const v1::Unsubscribed& event) { Append(state, event); }

@@ -126,7 +126,7 @@ constexpr ResponseHeader kAppliedHeader = {"Preference-Applied", "The wait that 
 constexpr ResponseHeader kRetryHeader = {"Retry-After", "The seconds to wait before a retry, if known.", "integer"};
 constexpr ResponseHeader kChallengeHeader = {"WWW-Authenticate", "Present with 401: the caller is not identified."};
 constexpr ResponseHeader kMissingHeader = {
-    "Missing-Changes", "Present if the read model lacks parked events: their number, or 1 for a restricted caller.",
+    "Missing-Changes", "Present if a partial result lacks changes: their number, or 1 for a restricted caller.",
     "integer"};
 
 json::object WithHeaders(json::object response, std::initializer_list<ResponseHeader> headers) {
@@ -221,6 +221,8 @@ json::array ReadParameters(const PathTemplate& path) {
   parameters.push_back(Parameter(
       "Consistency-Token", "header", false,
       "The token from a write's response, for read-your-writes: the read reflects that write, or fails with 503."));
+  parameters.push_back(Parameter("Prefer", "header", false,
+                                 "handling=lenient accepts a result that lacks changes, instead of status 503."));
   return parameters;
 }
 

@@ -13,6 +13,9 @@ namespace daybook::app::internal {
 absl::Status CheckServedModel(const projection::ProjectionRunner& models, std::string_view served,
                               std::atomic<bool>& caught_up);
 
+// Returns CHANGES_PARKED, for a result that may depend on any of the model's parked events.
+absl::Status ResultLacksChanges(std::string_view model);
+
 }  // namespace daybook::app::internal
 
 #endif  // DAYBOOK_APP_INTERNAL_ENGINE_MODEL_CHECK_H_

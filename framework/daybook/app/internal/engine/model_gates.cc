@@ -31,6 +31,14 @@ absl::Status Stopped(std::string_view model) {
 
 }  // namespace
 
+absl::Status ResultLacksChanges(std::string_view model) {
+  const std::string text =
+      absl::StrCat("The read model ", ToAbsl(model),
+                   " failed to apply an event, so the result may be incomplete. An operator has to "
+                   "repair it. To accept a partial result, send Prefer: handling=lenient.");
+  return WithReason(absl::UnavailableError(text), "CHANGES_PARKED");
+}
+
 absl::Status CheckServedModel(const projection::ProjectionRunner& models, std::string_view served,
                               std::atomic<bool>& caught_up) {
   const bool open = caught_up.load(std::memory_order_relaxed);

@@ -11,11 +11,12 @@ add_custom_command(
   COMMENT "Embedding the page of transfers"
   VERBATIM)
 
-add_library(transfers_service STATIC ${page} account.cc adapter.cc api.cc callbacks.cc clearing.cc fspiop.cc lending.cc
-  money.cc notices.cc requests.cc results.cc service.cc share.cc transfer.cc views.cc)
+add_library(transfers_service STATIC ${page} account.cc adapter.cc api.cc callbacks.cc clearing.cc currency.cc fspiop.cc
+  lending.cc money.cc notices.cc requests.cc results.cc service.cc share.cc spellings.cc transfer.cc views.cc)
 target_include_directories(transfers_service PUBLIC ${PROJECT_SOURCE_DIR}/examples
                            PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
-target_link_libraries(transfers_service PUBLIC transfers_proto daybook::app daybook::topics PRIVATE daybook_warnings)
+target_link_libraries(transfers_service PUBLIC transfers_proto daybook::app daybook::topics
+                      PRIVATE daybook_warnings ICU::uc)
 
 add_executable(transfers main.cc)
 target_link_libraries(transfers PRIVATE transfers_service daybook::auth daybook_warnings)

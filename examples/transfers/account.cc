@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "transfers/currency.h"
 #include "transfers/money.h"
 
 namespace transfers {
@@ -89,6 +90,12 @@ Account::Decision Account::Decide(const State& state, const v1::Open& command, c
   if (!cap) reject.violations.push_back({"/net_debit_cap", "NOT_AN_AMOUNT", "is not an amount like 1000.00"});
   if (command.endpoint().empty()) reject.violations.push_back({"/endpoint", "REQUIRED", "is empty"});
   if (!reject.violations.empty()) return reject;
+  const std::string_view key = context.stream.key();
+  const std::size_t dot = key.rfind('.');
+  if (!state.has_opened() && (dot == std::string_view::npos || !DecimalsOf(key.substr(dot + 1)))) {
+    reject.message = "An account's id must end with a current ISO 4217 code, as in alpha.USD.";
+    return reject;
+  }
   v1::Opened opened;
   opened.set_net_debit_cap(*cap);
   opened.set_endpoint(command.endpoint());

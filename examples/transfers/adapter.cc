@@ -2,20 +2,24 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/synchronization/notification.h"
 #include "daybook/app/extension.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/command_record.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/http/server.h"
 #include "daybook/topics/kafka.h"
 #include "transfers/requests.h"
+#include "transfers/spellings.h"
 #include "transfers/transfer.h"
 
 DAYBOOK_DECLARE_FLAG(bool, atomic_transfers);
@@ -100,7 +104,7 @@ absl::Status Translate(const daybook::bus::BusCommand& sent, v1::AdapterCommand&
   return absl::InvalidArgumentError("ce_type must be transfers.topics.v1.Prepare, .Fulfil or .Abort");
 }
 
-class AdapterSettings final : public daybook::app::Extension {
+class Adapter final : public daybook::app::Extension {
  public:
   absl::Status ReadSettings(const daybook::app::Settings& /*settings*/) override {
     if (FlagValue(FLAGS_queries_only))
@@ -108,26 +112,51 @@ class AdapterSettings final : public daybook::app::Extension {
     if (!FlagValue(FLAGS_consume_commands) || FlagValue(FLAGS_publish_events)) return absl::OkStatus();
     return absl::InvalidArgumentError("--consume_commands needs --publish_events, or the adapter would get no results");
   }
+
+  absl::Status Start(daybook::app::Engine& engine, daybook::app::Host& host) override {
+    spellings_ = &host.Keep(std::make_unique<SpellingCheck>(engine));
+    stopping_ = &host.Keep(std::make_unique<absl::Notification>());
+    host.BeforeStop([stopping = stopping_] { stopping->Notify(); });
+    return absl::OkStatus();
+  }
+
+  // Turns a record of the command topic into an AdapterCommand, also if its request is not valid. An error makes it a
+  // dead letter.
+  absl::StatusOr<daybook::bus::BusCommand> Decode(const daybook::bus::Record& record) const {
+    DAYBOOK_ASSIGN_OR_RETURN(daybook::bus::BusCommand sent, daybook::bus::DecodeCommand(record));
+    v1::AdapterCommand command;
+    DAYBOOK_RETURN_IF_ERROR(Translate(sent, command));
+    if (command.has_prepare()) DAYBOOK_RETURN_IF_ERROR(CheckSpelling(sent.stream.key(), *command.mutable_prepare()));
+    // Without a command id, no stored outcome hides a duplicate from the transfer, which recognises and reports it.
+    command.set_id(std::exchange(sent.id, daybook::CommandId()).ToString());
+    sent.causation_id = command.id();
+    if (command.sender().size() <= kActorBytesMax) sent.actor = command.sender();
+    sent.type = TypeName<v1::AdapterCommand>();
+    sent.payload = command.SerializeAsString();
+    return sent;
+  }
+
+ private:
+  // Holds the topic up until the read model has caught up.
+  absl::Status CheckSpelling(std::string_view id, v1::Prepare& command) const {
+    auto fault = spellings_->FaultIfNew(id);
+    while (absl::IsUnavailable(fault.status()) && !stopping_->WaitForNotificationWithTimeout(absl::Milliseconds(20)))
+      fault = spellings_->FaultIfNew(id);
+    if (fault.ok() && fault->has_value()) *command.mutable_fault_if_new() = **fault;
+    return fault.status();
+  }
+
+  SpellingCheck* spellings_ = nullptr;
+  absl::Notification* stopping_ = nullptr;
 };
 
 }  // namespace
 
 void AddAdapterTopics(daybook::App& app) {
-  app.With(std::make_unique<AdapterSettings>());
-  app.With(daybook::topics::Kafka({.command_topics = {kCommandsTopic}, .decode = DecodeAdapterCommand}));
-}
-
-absl::StatusOr<daybook::bus::BusCommand> DecodeAdapterCommand(const daybook::bus::Record& record) {
-  DAYBOOK_ASSIGN_OR_RETURN(daybook::bus::BusCommand sent, daybook::bus::DecodeCommand(record));
-  v1::AdapterCommand command;
-  DAYBOOK_RETURN_IF_ERROR(Translate(sent, command));
-  // Without a command id, no stored outcome hides a duplicate from the transfer, which recognises and reports it.
-  command.set_id(std::exchange(sent.id, daybook::CommandId()).ToString());
-  sent.causation_id = command.id();
-  if (command.sender().size() <= kActorBytesMax) sent.actor = command.sender();
-  sent.type = TypeName<v1::AdapterCommand>();
-  sent.payload = command.SerializeAsString();
-  return sent;
+  auto adapter = std::make_unique<Adapter>();
+  const auto decode = std::bind_front(&Adapter::Decode, adapter.get());
+  app.With(std::move(adapter));
+  app.With(daybook::topics::Kafka({.command_topics = {kCommandsTopic}, .decode = decode}));
 }
 
 absl::Status CheckResultsArePublished() {

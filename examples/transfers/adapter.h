@@ -4,9 +4,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "daybook/app/app.h"
-#include "daybook/bus/command_record.h"
 
 // Transfers through Kafka. A trusted adapter sends its participants' requests as commands, and reads the results from
 // the transfers' event topic. proto/transfers/v1/topics.proto is their contract.
@@ -18,10 +16,6 @@ inline constexpr std::string_view kTopicsEndpoint = "kafka";
 
 // Adds the settings --consume_commands and --publish_events. Call it before adding any other extension.
 void AddAdapterTopics(daybook::App& app);
-
-// Turns a record of the command topic into an AdapterCommand, also if its request is not valid. kInvalidArgument: it
-// is no Prepare, Fulfil or Abort of a transfer, so it becomes a dead letter.
-absl::StatusOr<daybook::bus::BusCommand> DecodeAdapterCommand(const daybook::bus::Record& record);
 
 // kUnavailable: this instance does not publish, so an adapter would miss its results.
 absl::Status CheckResultsArePublished();

@@ -36,6 +36,7 @@ constexpr absl::Duration kReplicaWait = absl::Seconds(2);
 struct Pending {
   app::Engine& engine;
   Callbacks& callbacks;
+  SpellingCheck& spellings;
   http::Responder responder;
   StatusCode accepted;
   app::ClientSet participants;  // for whom the caller may act
@@ -107,14 +108,40 @@ daybook::runtime::CommandOptions FromSender(const RequestReader& reader) {
   return options;
 }
 
+void ExecutePrepare(v1::Prepare command, daybook::runtime::CommandOptions options, Pending pending) {
+  auto& transfers = pending.engine.executor<Transfer>();
+  const std::string id = pending.id;
+  transfers.Execute(id, std::move(command), std::move(options), Responding(std::move(pending), OnRepeat::kSendResult));
+}
+
+// A payer without an open account could not be told of the abort, so its new transfer is refused in the response.
+void PrepareIfPayerIsOpen(v1::Prepare command, daybook::runtime::CommandOptions options, Pending pending) {
+  const std::string payer = AccountOf(command.terms().payer(), command.terms());
+  if (pending.callbacks.ShowsOpen(payer))
+    return ExecutePrepare(std::move(command), std::move(options), std::move(pending));
+  auto& accounts = pending.engine.executor<Account>();
+  auto checked = [command = std::move(command), options = std::move(options),
+                  pending = std::move(pending)](const Outcome& outcome) mutable {
+    const bool is_bad_key = absl::IsInvalidArgument(outcome.status());
+    if (!outcome.ok() && !is_bad_key) return Fail(pending, outcome.status());
+    if ((is_bad_key || outcome->rejection) && !command.has_fault_if_new()) {
+      command.mutable_fault_if_new()->set_code(Error::PAYER_UNKNOWN);
+      command.mutable_fault_if_new()->set_description("The payer has no account in this currency, or it is suspended.");
+    }
+    ExecutePrepare(std::move(command), std::move(options), std::move(pending));
+  };
+  accounts.Execute(payer, v1::CheckPayee(), {}, std::move(checked));  // any open account passes this check
+}
+
 void TakeRequest(const http::Request& request, Pending pending) {
   RequestReader reader(request);
   v1::Prepare command = reader.ReadPrepare();
   command.set_is_atomic(pending.is_atomic);
   if (!Admit(reader, pending)) return;
-  auto& transfers = pending.engine.executor<Transfer>();
-  transfers.Execute(reader.id(), std::move(command), FromSender(reader),
-                    Responding(std::move(pending), OnRepeat::kSendResult));
+  const auto fault = pending.spellings.FaultIfNew(reader.id());
+  if (!fault.ok()) return Fail(pending, fault.status());
+  if (fault->has_value()) *command.mutable_fault_if_new() = **fault;
+  PrepareIfPayerIsOpen(std::move(command), FromSender(reader), std::move(pending));
 }
 
 // What the payee says, and nobody else may say.
@@ -167,6 +194,12 @@ void TakeQuery(const http::Request& request, Pending pending) {
     pending.responder.Send(http::Response(pending.accepted));
     return pending.callbacks.SendState(reader.sender(), reader.id(), found->state);
   }
+  const auto fault = pending.spellings.FaultIfNew(reader.id());
+  if (!fault.ok()) return Fail(pending, fault.status());
+  if (fault->has_value())
+    return Refuse(pending, http::Problem(StatusCode::kBadRequest, (*fault)->description()), (*fault)->code());
+  if (const daybook::Reject unknown = RejectUnknown(reader.id()); CodeOf(unknown) != Error::TRANSFER_UNKNOWN)
+    return Refuse(pending, http::ProblemOf(unknown), CodeOf(unknown));
   // A payer may take "not found" as final, and this instance's copy of the log may be behind. So the instance that
   // decides must confirm it. It does that for the refusal of a guard, and the command is never executed.
   const auto guard = [is_party](const TransferState& state) {
@@ -184,6 +217,7 @@ void TakeQuery(const http::Request& request, Pending pending) {
 
 absl::Status FspiopApi::Start(app::Engine& engine, app::Host& host) {
   callbacks_ = &host.Keep(std::make_unique<Callbacks>(engine));
+  spellings_ = &host.Keep(std::make_unique<SpellingCheck>(engine));
   host.AtStop([callbacks = callbacks_] { callbacks->Stop(); });
   return absl::OkStatus();
 }
@@ -194,13 +228,14 @@ absl::Status FspiopApi::Serve(const app::ApiContext& context, http::Router& rout
   const auto route = [&](http::Method method, std::string_view path, auto serve) {
     const StatusCode accepted = method == http::Method::kPut ? StatusCode::kOk : StatusCode::kAccepted;
     router.Add(method, path,
-               app::Admitting(context.admission, "transfers",
-                              [engine = context.engine, callbacks = callbacks_, serve, accepted, method, is_atomic](
-                                  const app::Caller& caller, http::Request request, http::Responder responder) {
-                                serve(request, Pending{*engine, *callbacks, std::move(responder), accepted,
-                                                       method == http::Method::kGet ? caller.readable : caller.writable,
-                                                       is_atomic});
-                              }));
+               app::Admitting(
+                   context.admission, "transfers",
+                   [engine = context.engine, callbacks = callbacks_, spellings = spellings_, serve, accepted, method,
+                    is_atomic](const app::Caller& caller, http::Request request, http::Responder responder) {
+                     serve(request,
+                           Pending{*engine, *callbacks, *spellings, std::move(responder), accepted,
+                                   method == http::Method::kGet ? caller.readable : caller.writable, is_atomic});
+                   }));
   };
   route(http::Method::kPost, "/transfers", TakeRequest);
   route(http::Method::kPut, "/transfers/{id}", TakeFulfilment);

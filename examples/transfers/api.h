@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "daybook/app/extension.h"
 #include "transfers/callbacks.h"
+#include "transfers/spellings.h"
 
 namespace transfers {
 
@@ -21,6 +22,7 @@ class FspiopApi final : public daybook::app::Extension {
 
  private:
   Callbacks* callbacks_ = nullptr;
+  SpellingCheck* spellings_ = nullptr;
 };
 
 }  // namespace transfers

@@ -58,16 +58,22 @@ void Callbacks::Carry(std::string_view whom, const std::string& id, bool is_requ
   const bool is_payer = whom == Clearing::kPayer;
   const Participant to = is_payer ? Participant{transfer.terms().payer(), transfer.fspiop_version()}
                                   : Participant{transfer.terms().payee(), ""};
-  const absl::StatusOr<std::string> endpoint = EndpointOf(AccountOf(to.name, transfer.terms()));
-  if (is_request && transfer.is_atomic() && endpoint.ok() && endpoint->empty())
-    return AbortUnpayable(id, std::move(done));
-  if (endpoint.ok() && *endpoint == kTopicsEndpoint) {
-    if (const absl::Status published = CheckResultsArePublished(); !published.ok()) return done(published);
-    return done(v1::Told());
+  if (!is_request) {
+    const bool is_patch = !is_payer && transfer.is_notification_requested();
+    return SendResult(to, transfer.terms(),
+                      is_patch ? NotificationMessage(id, transfer) : ResultMessage(to, id, transfer), std::move(done));
   }
-  if (is_request) return Send(to, endpoint, RequestMessage(transfer), std::move(done));
-  const bool is_patch = !is_payer && transfer.is_notification_requested();
-  Send(to, endpoint, is_patch ? NotificationMessage(id, transfer) : ResultMessage(to, id, transfer), std::move(done));
+  const absl::StatusOr<std::string> endpoint = EndpointOf(AccountOf(to.name, transfer.terms()));
+  if (transfer.is_atomic() && endpoint.ok() && endpoint->empty()) return AbortUnpayable(id, std::move(done));
+  Send(to, endpoint, RequestMessage(transfer), std::move(done));
+}
+
+void Callbacks::SendResult(const Participant& to, const v1::Terms& terms, http::ClientRequest request, Done done) {
+  const absl::StatusOr<v1::Opened> account = SettingsOf(AccountOf(to.name, terms));
+  if (!account.ok()) return done(account.status());
+  if (!account->suspended()) return Send(to, account->endpoint(), std::move(request), std::move(done));
+  Send(to, account->endpoint(), std::move(request), IgnoreResult);
+  done(v1::Told());
 }
 
 void Callbacks::AbortUnpayable(const std::string& id, Done done) {
@@ -85,14 +91,14 @@ bool Callbacks::UsesTopics(const Participant& party, const TransferState& transf
 }
 
 void Callbacks::SendState(const Participant& to, const std::string& id, const TransferState& transfer) {
-  Send(to, EndpointOf(AccountOf(to.name, transfer.terms())), ResultMessage(to, id, transfer), IgnoreResult);
+  SendResult(to, transfer.terms(), ResultMessage(to, id, transfer), IgnoreResult);
 }
 
 void Callbacks::RepeatResult(const Participant& to, const std::string& id) {
   const auto transfer = LoadTransfer(engine_, id);
   if (!transfer.ok() || !HasEnded(*transfer)) return;
   if (to.name == transfer->terms().payer()) return SendState(to, id, *transfer);
-  Send(to, EndpointOf(AccountOf(to.name, transfer->terms())), NotificationMessage(id, *transfer), IgnoreResult);
+  SendResult(to, transfer->terms(), NotificationMessage(id, *transfer), IgnoreResult);
 }
 
 absl::StatusOr<bool> Callbacks::SendError(const Participant& to, const std::string& id, std::string body) {
@@ -127,7 +133,21 @@ bool Callbacks::HasAccountsModel() {
 }
 
 absl::StatusOr<std::string> Callbacks::EndpointOf(const std::string& account) {
-  if (!daybook::StreamId(Account::kCategory, account).IsValid()) return std::string();
+  DAYBOOK_ASSIGN_OR_RETURN(const v1::Opened settings, SettingsOf(account));
+  return settings.suspended() ? std::string() : settings.endpoint();
+}
+
+absl::StatusOr<v1::Opened> Callbacks::SettingsOf(const std::string& account) {
+  v1::Opened settings;
+  if (!daybook::StreamId(Account::kCategory, account).IsValid()) return settings;
+  DAYBOOK_ASSIGN_OR_RETURN(*settings.mutable_endpoint(), ShownEndpointOf(account));
+  if (!settings.endpoint().empty()) return settings;
+  // The read model is quicker, but it may be behind. So only the log can show that there is no open account.
+  DAYBOOK_ASSIGN_OR_RETURN(const auto loaded, engine_.executor<Account>().Load(account));
+  return loaded.state.opened();
+}
+
+absl::StatusOr<std::string> Callbacks::ShownEndpointOf(const std::string& account) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto accounts, engine_.models().Model(Accounts::kName));
   const std::uint64_t change = accounts.ChangeNumber();
   {
@@ -137,12 +157,8 @@ absl::StatusOr<std::string> Callbacks::EndpointOf(const std::string& account) {
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> row, accounts.Get(account));
   v1::AccountState found;
-  // The read model is quicker, but it may be behind. So only the log can show that there is no open account.
-  if (!row || !HasAccountsModel() || !found.ParseFromString(*row) || !found.has_opened() ||
-      found.opened().suspended()) {
-    DAYBOOK_ASSIGN_OR_RETURN(const auto loaded, engine_.executor<Account>().Load(account));
-    return loaded.state.opened().suspended() ? std::string() : loaded.state.opened().endpoint();
-  }
+  if (!row || !HasAccountsModel() || !found.ParseFromString(*row) || !found.has_opened() || found.opened().suspended())
+    return std::string();
   const absl::MutexLock lock(&mu_);
   if (std::exchange(endpoints_change_, change) != change) endpoints_.clear();
   return endpoints_[account] = found.opened().endpoint();
@@ -151,7 +167,10 @@ absl::StatusOr<std::string> Callbacks::EndpointOf(const std::string& account) {
 void Callbacks::Send(const Participant& to, const absl::StatusOr<std::string>& endpoint, http::ClientRequest request,
                      Done done) {
   if (!endpoint.ok()) return done(endpoint.status());
-  if (*endpoint == kTopicsEndpoint) return done(v1::Told());
+  if (*endpoint == kTopicsEndpoint) {
+    if (const absl::Status published = CheckResultsArePublished(); !published.ok()) return done(published);
+    return done(v1::Told());
+  }
   v1::Told told;
   told.set_is_unknown(endpoint->empty());
   if (told.is_unknown()) return done(told);

@@ -31,6 +31,9 @@ class Callbacks {
   // Returns whether a party of the transfer gets its results from the adapter's topic, and no callbacks.
   bool UsesTopics(const Participant& party, const v1::TransferState& transfer);
 
+  // Returns whether the read model shows the account as open. If it does not, only the account itself can tell.
+  bool ShowsOpen(const std::string& account) { return !ShownEndpointOf(account).value_or("").empty(); }
+
   // These three make one attempt, because a participant that gets no callback repeats its request.
 
   // Sends the state of a transfer to its payer or payee.
@@ -50,10 +53,16 @@ class Callbacks {
   void AbortUnpayable(const std::string& id, Done done);
   // A read model that is being rebuilt shows old endpoints.
   bool HasAccountsModel();
+  // "" = the read model does not show the account as open.
+  absl::StatusOr<std::string> ShownEndpointOf(const std::string& account);
+  // The endpoint is "" if the account was never opened.
+  absl::StatusOr<v1::Opened> SettingsOf(const std::string& account);
   // "" = the account is not open, or it is suspended.
   absl::StatusOr<std::string> EndpointOf(const std::string& account);
   // Prefers the account in the currency of the transfer `id`. "" = the participant has no open account.
   absl::StatusOr<std::string> AnyEndpointOf(const std::string& participant, const std::string& id);
+  // A suspended participant gets only one attempt, so that suspending it ends the retries.
+  void SendResult(const Participant& to, const v1::Terms& terms, daybook::http::ClientRequest request, Done done);
   void Send(const Participant& to, const absl::StatusOr<std::string>& endpoint, daybook::http::ClientRequest request,
             Done done);
 

@@ -71,7 +71,7 @@ void Call(std::string_view whom, const v1::ClearingState& state, Reaction& out) 
   v1::Notice notice;
   notice.set_participant(account.substr(0, account.rfind('.')));
   notice.set_is_request(!state.is_final());
-  out.Call(whom, notice);
+  out.Call(whom, notice, state.is_final() ? "result" : "request");
 }
 
 void Tell(std::string_view whom, v1::ClearingState& state, Reaction& out) {

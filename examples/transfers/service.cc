@@ -7,6 +7,7 @@
 #include "transfers/clearing.h"
 #include "transfers/lending.h"
 #include "transfers/notices.h"
+#include "transfers/spellings.h"
 #include "transfers/views.h"
 
 namespace transfers {
@@ -15,6 +16,7 @@ daybook::App MakeService() {
   daybook::App app({.name = "transfers", .about = "Transfers of money between participants.", .version = "0.1.0"});
   app.Add<Account>().Add<Share>().Add<Transfer>();
   app.Project<Accounts, Account, Share>().Replaced("positions.v1").Project<Transfers, Transfer>();
+  app.Project<OtherSpellings, Account, Share>();
   app.Process<Clearing, daybook::process::From::kBeginning, Transfer>();
   app.Outbox<Notices, Transfer>();  // both run in either mode, so that open transfers finish as they began
   app.Outbox<Lending, Account>().Outbox<Reporting, Share>();

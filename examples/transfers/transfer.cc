@@ -1,16 +1,20 @@
 #include "transfers/transfer.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/strings.h"
 #include "transfers/account.h"
+#include "transfers/currency.h"
 #include "transfers/money.h"
 #include "transfers/share.h"
 
@@ -30,7 +34,17 @@ Reject Refused(Code code, Error::Code reason, std::string message) {
   return Reject{code, Error::Code_Name(reason), std::move(message), {}};
 }
 
-Reject Unknown() { return Refused(Code::kNotFound, Error::TRANSFER_UNKNOWN, "There is no transfer with this id."); }
+std::optional<Reject> CheckNew(const v1::Prepare& command, const Context& context) {
+  if (CanonicalId(context.stream.key()) != context.stream.key()) return RejectUnknown(context.stream.key());
+  const v1::Terms& terms = command.terms();
+  if (std::optional<std::string> why = WhyNotPayable(terms.amount(), terms.currency()))
+    return Refused(Code::kInvalidArgument, Error::MALFORMED, *std::move(why));
+  if (command.has_fault_if_new())
+    return Refused(Code::kInvalidArgument, command.fault_if_new().code(), command.fault_if_new().description());
+  if (terms.expires_at_us() <= context.now.micros())
+    return Refused(Code::kInvalidArgument, Error::NOT_VALID, "The transfer has expired already.");
+  return std::nullopt;
+}
 
 Reject NotAwaited(const v1::TransferState& state) {
   return Refused(Code::kFailedPrecondition, Error::NOT_VALID,
@@ -157,6 +171,23 @@ void Complete(v1::TransferState& state, const End& event, std::int64_t at_us) {
 
 }  // namespace
 
+std::string CanonicalId(std::string_view id) {
+  constexpr std::size_t kUuidDigits = 32;
+  std::string lower = absl::AsciiStrToLower(daybook::ToAbsl(id));
+  std::string uuid = lower;
+  std::erase(uuid, '-');
+  if (uuid.size() != kUuidDigits || !std::ranges::all_of(uuid, absl::ascii_isxdigit)) return lower;
+  for (const std::size_t hyphen : {8U, 13U, 18U, 23U}) uuid.insert(hyphen, 1, '-');
+  return uuid;
+}
+
+Reject RejectUnknown(std::string_view id) {
+  const std::string canonical = CanonicalId(id);
+  if (canonical == id) return Refused(Code::kNotFound, Error::TRANSFER_UNKNOWN, "There is no transfer with this id.");
+  return Refused(Code::kInvalidArgument, Error::MALFORMED,
+                 "An id must be in lower case, and a UUID needs its four hyphens: " + canonical);
+}
+
 Error::Code CodeOf(const Reject& rejection) {
   Error::Code code = Error::NOT_VALID;
   Error::Code_Parse(rejection.reason, &code);
@@ -179,9 +210,7 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::Prepare& comma
     if (Repeats(state, command)) return Unchanged{};
     return Refused(Code::kAlreadyExists, Error::MODIFIED_REQUEST, "This id belongs to a transfer with other terms.");
   }
-  if (command.terms().expires_at_us() <= context.now.micros()) {
-    return Refused(Code::kInvalidArgument, Error::NOT_VALID, "The transfer has expired already.");
-  }
+  if (const std::optional<Reject> refusal = CheckNew(command, context)) return *refusal;
   const v1::Terms& terms = command.terms();
   if (!command.is_atomic() || !CanHaveShares(AccountOf(terms.payer(), terms)) ||
       !CanHaveShares(AccountOf(terms.payee(), terms)))
@@ -200,7 +229,7 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::Fulfil& comman
     return Refused(Code::kInvalidArgument, Error::NOT_VALID,
                    "transferState must not be ABORTED. To reject a transfer, send PUT /transfers/{id}/error.");
   }
-  if (state.phase() == State::UNKNOWN) return Unknown();
+  if (state.phase() == State::UNKNOWN) return RejectUnknown(context.stream.key());
   if (command.reported() == State::RECEIVED) return Unchanged{};
   if (state.phase() == State::COMMITTED && state.fulfilment() == command.fulfilment()) return Unchanged{};
   // A payee that reports RESERVED is owed the result, not an error, even if its fulfilment is late.
@@ -228,7 +257,7 @@ Transfer::Decision Transfer::Decide(const State& state, const v1::Fulfil& comman
 
 Transfer::Decision Transfer::Decide(const State& state, const v1::Abort& command, const Context& context) {
   const bool is_rejection = command.cause() == v1::Abort::CAUSE_REJECTED;
-  if (state.phase() == State::UNKNOWN) return Unknown();
+  if (state.phase() == State::UNKNOWN) return RejectUnknown(context.stream.key());
   if (state.phase() == State::ABORTED || (state.phase() == State::COMMITTED && !is_rejection)) return Unchanged{};
   if (is_rejection && state.phase() != State::RESERVED) return NotAwaited(state);
   v1::Aborted aborted = AbortedFor(command.cause(), command.code(), context);

@@ -57,6 +57,12 @@ struct Transfer {
 };
 static_assert(daybook::Aggregate<Transfer>);
 
+// Returns an id in lower case and, if it is a UUID, with the usual hyphens.
+std::string CanonicalId(std::string_view id);
+
+// Rejects a request about an id that no transfer has. "Not found" could be wrong for another spelling of an id.
+daybook::Reject RejectUnknown(std::string_view id);
+
 // Rejects a callback that does not go from the transfer's payee to its payer.
 std::optional<daybook::Reject> CheckParties(const v1::TransferState& state, const v1::PayeeCommand& callback);
 

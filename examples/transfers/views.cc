@@ -13,9 +13,7 @@ v1::AccountState Accounts::RowAfter(const daybook::StreamId& stream, daybook::Re
                                     daybook::ViewWriter& out) {
   const bool is_share = stream.category() == Share::kCategory;
   const std::string key(is_share ? AccountOfShare(stream.key()) : stream.key());
-  v1::AccountState row;
-  if (const std::optional<std::string> stored = out.Get(key); stored && !row.ParseFromString(*stored))
-    out.Fail("the account's row is damaged");
+  auto row = out.Get<v1::AccountState>(key).value_or(v1::AccountState());
   row.set_id(key);
   if (row.version() >= kFirstVersionWithShares) {
     row.set_version(row.version() + 1);

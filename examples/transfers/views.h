@@ -26,7 +26,7 @@ struct Accounts {
   static void On(const daybook::Recorded<E>& recorded, daybook::ViewWriter& out) {
     v1::AccountState row = RowAfter(recorded.stream, recorded.revision, out);
     Apply(row, recorded.event);
-    out.Put(row.id(), row.SerializeAsString());
+    out.Put(row.id(), row);
   }
   static std::string ParkingKey(const daybook::StreamId& stream) { return stream.text(); }  // the sums commute
 

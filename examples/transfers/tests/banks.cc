@@ -242,6 +242,8 @@ void Banks::Send(std::size_t number, absl::Duration due) {
   Note(number, [due](Seen& seen) { seen.due = due; });
   Ask(number, RequestOf(number, plan, expiration),
       [this, number, plan, expiration](int status, const std::string& answer) {
+        if (plan.payer == options_.mix.banks)
+          return Expect(status == 400 && answer.find("3202") != std::string::npos, number, "no account got", answer);
         // It may have expired before the service could take it.
         Expect(status == 202 || plan.answer == Plan::Payee::kIsSilent, number, "it was refused", answer);
         if (status != 202) return;
@@ -296,7 +298,6 @@ bool Banks::IsOpen(std::size_t number, const Seen& seen) const {
   if (seen.requests > 0) return true;
   if (!seen.is_accepted) return false;
   const Plan plan = PlanOf(options_.mix, number);
-  if (plan.payer == options_.mix.banks) return false;  // nobody can be told
   if (!seen.payer_heard_abort) return !seen.payer_heard_commit || (plan.is_reserving && !seen.payee_heard_commit);
   return seen.payee_was_asked && !seen.payee_heard_abort && plan.answer != Plan::Payee::kRejects;
 }

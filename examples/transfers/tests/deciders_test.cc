@@ -1,7 +1,12 @@
 #include <gtest/gtest.h>
 
+#include <map>
+#include <optional>
+#include <string>
+
 #include "daybook/testing/spec.h"
 #include "transfers/account.h"
+#include "transfers/currency.h"
 #include "transfers/money.h"
 #include "transfers/tests/messages.h"
 #include "transfers/transfer.h"
@@ -32,6 +37,25 @@ TEST(MoneyTest, AmountsAreWrittenInOneWay) {
   for (const char* const text :
        {"", ".", "1.", ".5", "01", "-1", "+1", "1e3", "1.00001", "10000000000", "1,00", " 1"}) {
     EXPECT_EQ(ParseAmount(text), std::nullopt) << text;
+  }
+}
+
+TEST(MoneyTest, CurrenciesHaveTheDecimalsOfIso4217) {
+  const std::map<std::string, int> wanted = {{"USD", 2}, {"JPY", 0}, {"XOF", 0}, {"BHD", 3}, {"CLF", 4}, {"CNH", 2},
+                                             {"IQD", 3}, {"RSD", 2}, {"IDR", 2}, {"XCD", 2}, {"ZWG", 2}, {"XAU", 4}};
+  for (const auto& [code, decimals] : wanted) EXPECT_EQ(DecimalsOf(code), decimals) << code;
+  for (const char* const code : {"EUO", "RMB", "DEM", "usd", ""}) EXPECT_EQ(DecimalsOf(code), std::nullopt) << code;
+}
+
+TEST(TransferSpec, OnlyANewTransferMustFitItsCurrencyAndHaveTheCanonicalId) {
+  TransferSpec().At(1).When(Prepare(100'050)).ThenRejected(Code::kInvalidArgument, "MALFORMED");
+  TransferSpec().Given(Prepared(100'050)).When(Prepare(100'050)).ThenNothing();
+  for (const char* const id : {"7C1FA3DE-5B0E-4C2D-A681-9D54F7FA8EDD", "7c1fa3de5b0e4c2da6819d54f7fa8edd",
+                               "7c1fa3de-5b0e4c2d-a681-9d54f7fa8edd", "T1"}) {
+    TransferSpec().On(id).At(1).When(Prepare()).ThenRejected(Code::kInvalidArgument, "MALFORMED");
+    TransferSpec().On(id).When(Fulfil()).ThenRejected(Code::kInvalidArgument, "MALFORMED");
+    TransferSpec().On(id).Given(Prepared()).When(Prepare()).ThenNothing();
+    TransferSpec().On(id).Given(Prepared(), v1::FundsReserved()).At(7).When(Fulfil()).Then(Committed(7));
   }
 }
 
@@ -190,7 +214,10 @@ TEST(AccountSpec, OpensWithAnAmountAndAnAddress) {
   v1::Open open;
   open.set_net_debit_cap("1000.50");
   open.set_endpoint("127.0.0.1:9001");
-  AccountSpec().When(open).Then(Opened(10'005'000)).ThenRetryIsUnchanged();
+  AccountSpec().On("alpha.USD").When(open).Then(Opened(10'005'000)).ThenRetryIsUnchanged();
+  for (const char* const key : {"alpha.EUO", "alpha.usd", "USD"})
+    AccountSpec().On(key).When(open).ThenRejected(Code::kInvalidArgument, "ACCOUNT_NOT_VALID");
+  AccountSpec().On("alpha.EUO").Given(Opened(1)).When(open).Then(Opened(10'005'000));
   AccountSpec()
       .When(v1::Open())
       .ThenRejected(Code::kInvalidArgument, "ACCOUNT_NOT_VALID", {"/net_debit_cap", "/endpoint"});

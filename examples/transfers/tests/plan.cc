@@ -11,8 +11,8 @@ namespace {
 
 constexpr std::int64_t kCent = 100;
 constexpr std::size_t kUsualCentsMax = 10'000;
-constexpr std::int64_t kRoughAmountMax = 500'000;
-constexpr std::int64_t kBeyondEachLimit = 99'999'999'999'999;
+constexpr std::size_t kRoughCentsMax = 5'000;
+constexpr std::int64_t kBeyondEachLimit = 99'999'999'999'900;
 
 }  // namespace
 
@@ -26,8 +26,7 @@ Plan PlanOf(const Mix& mix, std::size_t number) {
   Plan plan;
   plan.payer = happens(mix.from_first) ? 0 : below(mix.banks);
   plan.payee = (plan.payer + 1 + below(mix.banks - 1)) % mix.banks;
-  plan.amount = mix.is_rough ? 1 + static_cast<std::int64_t>(below(kRoughAmountMax))
-                             : kCent * (1 + static_cast<std::int64_t>(below(kUsualCentsMax)));
+  plan.amount = kCent * (1 + static_cast<std::int64_t>(below(mix.is_rough ? kRoughCentsMax : kUsualCentsMax)));
   plan.is_repeated = mix.is_rough && happens(0.1);
   plan.is_reserving = mix.is_rough && happens(0.3);
   if (!happens(mix.unhappy)) return plan;

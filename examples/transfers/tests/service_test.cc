@@ -106,6 +106,7 @@ class TransfersTest : public testing::TestWithParam<bool> {
     ASSERT_TRUE(started.ok()) << started.status();
     running_ = *std::move(started);
     client_ = std::make_unique<Client>(running_->http_port());
+    ASSERT_TRUE(Eventually([&] { return Client(running_->admin_port()).Get("/readyz")->status == 200; }));
   }
 
   void Open(const std::string& account, const Bank& bank) {
@@ -234,6 +235,38 @@ TEST_P(TransfersTest, ASuspendedPayeeIsNotCreditedHoweverSoonItFulfils) {
   Fulfil("t1");
   EXPECT_THAT(alpha_.Take("PUT /transfers/t1"), HasSubstr(R"("errorCode":"3203")"));
   EXPECT_TRUE(Shows("/ledger/t1", R"("version":2)")) << "it was never reserved";
+}
+
+TEST_P(TransfersTest, EveryAcceptedTransferGetsItsCallback) {
+  EXPECT_EQ(Post(absl::StrReplaceAll(RequestOf("t0"), {{"USD", "EUR"}})), 400);
+  EXPECT_THAT(last_, HasSubstr(R"("errorCode":"3202")"));
+  Begin("t1");
+  Put("/accounts/alpha.USD",
+      absl::StrCat(R"({"net_debit_cap":"10.00","suspended":true,"endpoint":")", alpha_.endpoint(), R"("})"));
+  EXPECT_EQ(Post(RequestOf("t2")), 400);
+  EXPECT_THAT(last_, HasSubstr(R"("errorCode":"3202")"));
+  ASSERT_EQ(Fulfil("t1"), 200) << last_;
+  alpha_.Take("PUT /transfers/t1 ");
+  EXPECT_EQ(Post(RequestOf("t1")), 202) << "a repeated request must not look like a failure";
+  alpha_.Take("PUT /transfers/t1 ");
+}
+
+TEST_P(TransfersTest, AnIdThatWasPaidInAnotherSpellingIsNotPaidAgain) {
+  running_.reset();
+  {
+    daybook::app::EngineOptions options;
+    options.data_dir = directory_.path();
+    const auto engine = *MakeService().Open(options);
+    const auto reserve = tests::EntryOf<v1::Reserve>(11'100, "7C1FA3DE5B0E4C2DA6819D54F7FA8EDD");
+    ASSERT_TRUE(engine->executor<Account>().ExecuteAndWait("alpha.USD", reserve, {}).ok());
+  }
+  ASSERT_NO_FATAL_FAILURE(Start());
+  const std::string id = "7c1fa3de-5b0e-4c2d-a681-9d54f7fa8edd";
+  EXPECT_EQ(Post(RequestOf(id)), 400);
+  EXPECT_THAT(last_, AllOf(HasSubstr("3101"), HasSubstr("exists under another spelling")));
+  for (const std::string& asked : {id, std::string("T9")}) {
+    EXPECT_THAT(client_->Get("/transfers/" + asked, {{"FSPIOP-Source", "alpha"}})->body, HasSubstr("3101"));
+  }
 }
 
 TEST_P(TransfersTest, ThePayersLimitHolds) {

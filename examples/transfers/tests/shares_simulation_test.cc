@@ -30,6 +30,7 @@ namespace {
 using daybook::Recorded;
 
 constexpr std::size_t kBanks = 3;
+constexpr std::int64_t kCent = 100;
 constexpr std::int64_t kDollar = 10'000;
 
 class SimulatedShares {
@@ -107,10 +108,10 @@ class SimulatedShares {
       EXPECT_EQ(simulation_.Run(), absl::OkStatus());
       return simulation_.StateOf<Transfer>(id).code();
     };
-    EXPECT_EQ(result_of(1), v1::Error::NONE);  // may lend
+    EXPECT_EQ(result_of(kCent), v1::Error::NONE);  // may lend
     EXPECT_EQ(result_of(headroom), v1::Error::PAYER_LIMIT);
-    EXPECT_EQ(result_of(headroom - 1), v1::Error::NONE);
-    EXPECT_EQ(result_of(1), v1::Error::PAYER_LIMIT);
+    EXPECT_EQ(result_of(headroom - kCent), v1::Error::NONE);
+    EXPECT_EQ(result_of(kCent), v1::Error::PAYER_LIMIT);
   }
 
   template <class A, class... Es>

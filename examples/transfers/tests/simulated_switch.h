@@ -83,7 +83,7 @@ class SimulatedSwitch {
   }
 
   void Begin(const std::string& id) {
-    v1::Prepare prepare = Prepare(static_cast<std::int64_t>(1 + simulation_.Random(2'000'000)));
+    v1::Prepare prepare = Prepare(100 * static_cast<std::int64_t>(1 + simulation_.Random(20'000)));
     v1::Terms& terms = *prepare.mutable_terms();
     const std::size_t payer = simulation_.Random(kBanks);
     terms.set_payer(NameOf(simulation_.Random(50) == 0 ? kBanks : payer));  // the last one has no account

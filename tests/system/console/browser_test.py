@@ -141,11 +141,11 @@ class BrowserTest(ConsoleCase):
             return (await text.call(this)).replace(/^backup_lag_seconds .*/m, "backup_lag_seconds 90"); }""")
         self.browser.wait_for("[...document.querySelectorAll('.bad')].some(one => one.textContent === '1.5 min old')")
 
-    def test_a_key_with_a_trailing_space_is_opened(self):
+    def test_a_key_with_a_leading_space_is_opened(self):
         self.start_transfers()
-        self.send("PUT /accounts/gamma.USD%20", {"net_debit_cap": "1", "endpoint": "127.0.0.1:1"})
+        self.send("PUT /accounts/%20gamma.USD", {"net_debit_cap": "1", "endpoint": "127.0.0.1:1"})
         self.open("#/streams")
-        self.press("account/gamma.USD ")
+        self.press("account/ gamma.USD")
         self.see("Changes in revision 1")
 
     def test_a_read_model_is_rebuilt_online(self):

@@ -72,7 +72,6 @@ bool ReadAll(Client& client, const std::string& path, const std::function<void(c
 
 // How a transfer has to end: Error::NONE with COMMITTED, or aborted with this code.
 std::pair<TransferState::Phase, Error::Code> EndOf(const Mix& mix, const Plan& plan) {
-  if (plan.payer == mix.banks) return {TransferState::ABORTED, Error::PAYER_UNKNOWN};
   if (plan.payee == mix.banks) return {TransferState::ABORTED, Error::PAYEE_UNKNOWN};
   switch (plan.answer) {
     case Plan::Payee::kRejects:
@@ -123,10 +122,8 @@ class Audit {
     Expect(is_refused || std::pair(row.phase(), row.code()) == EndOf(mix_, plan), row.id(),
            absl::StrCat("ended as ", TransferState::Phase_Name(row.phase()), " ", Error::Code_Name(row.code())));
     Expect(row.terms().amount() == plan.amount, row.id(), "has another amount");
-    if (plan.payer < mix_.banks) {
-      Expect(seen.payer_heard_commit == is_committed && seen.payer_heard_abort != is_committed, row.id(),
-             "ended otherwise than its payer was told");
-    }
+    Expect(seen.payer_heard_commit == is_committed && seen.payer_heard_abort != is_committed, row.id(),
+           "ended otherwise than its payer was told");
     Expect(is_committed ? !seen.payee_heard_abort : !seen.payee_heard_commit, row.id(),
            "ended otherwise than its payee was told");
     if (!is_committed) return;

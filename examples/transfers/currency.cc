@@ -1,0 +1,56 @@
+#include "transfers/currency.h"
+
+#include <unicode/ucurr.h>
+#include <unicode/uenum.h>
+
+#include <array>
+#include <cstddef>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "daybook/base/check.h"
+#include "daybook/base/strings.h"
+
+namespace transfers {
+namespace {
+
+constexpr char kWithoutMinorUnit[] = "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF";
+constexpr std::array<std::int64_t, 5> kMinorUnitByDecimals = {10'000, 1'000, 100, 10, 1};
+
+// ICU has the decimals that people display. It omits minor units of little value, which ISO 4217 keeps.
+int IsoDecimals(const std::string& code, int displayed) {
+  if (code == "IQD") return 3;
+  if (displayed == 0) return absl::StrContains(kWithoutMinorUnit, code) ? 0 : 2;
+  const bool is_metal_or_unit = code.starts_with('X') && !code.starts_with("XC");  // ISO 4217 sets them no decimals
+  return is_metal_or_unit ? 4 : displayed;
+}
+
+daybook::StringMap<int> ReadCurrencies() {
+  daybook::StringMap<int> decimals = {{"XCG", 2}, {"ZWG", 2}};  // newer than Debian 12's ICU
+  UErrorCode error = U_ZERO_ERROR;
+  const icu::LocalUEnumerationPointer codes(ucurr_openISOCurrencies(UCURR_NON_DEPRECATED, &error));
+  while (const char* const next = uenum_next(codes.getAlias(), nullptr, &error)) {
+    const std::string code = next;
+    const std::u16string wide(code.begin(), code.end());
+    decimals[code] = IsoDecimals(code, ucurr_getDefaultFractionDigits(wide.c_str(), &error));
+  }
+  DAYBOOK_CHECK(error <= U_ZERO_ERROR, "ICU has its currency data");
+  return decimals;
+}
+
+}  // namespace
+
+std::optional<int> DecimalsOf(std::string_view currency) {
+  static const auto* const kDecimals = new daybook::StringMap<int>(ReadCurrencies());
+  const auto found = kDecimals->find(currency);
+  return found == kDecimals->end() ? std::nullopt : std::optional(found->second);
+}
+
+std::optional<std::string> WhyNotPayable(std::int64_t amount, std::string_view currency) {
+  const std::optional<int> decimals = DecimalsOf(currency);
+  if (!decimals) return "The currency is not a current ISO 4217 code, such as USD.";
+  if (amount % kMinorUnitByDecimals.at(static_cast<std::size_t>(*decimals)) == 0) return std::nullopt;
+  return absl::StrCat("The amount has too many decimals: ", daybook::ToAbsl(currency), " has ", *decimals, ".");
+}
+
+}  // namespace transfers

@@ -191,16 +191,16 @@ TEST_F(CommandDoneTwiceTest, DuplicateOfACommandThatFailedToCommitFailsToo) {
   for (const auto& answer : answers_.Wait(2)) EXPECT_EQ(ReasonOf(answer.second.status()), "PARTITION_POISONED");
 }
 
-TEST_F(CommandDoneTwiceTest, AfterTheRetentionAnIdWithoutTimeCountsAsNew) {
-  const Outcome first = Do("1", Deposit(5), {.id = RandomId(1)});
-  ASSERT_TRUE(first.ok());
+TEST_F(CommandDoneTwiceTest, AfterTheRetentionARejectedIdWithoutTimeCountsAsNew) {
+  ASSERT_TRUE(Do("1", Withdraw(5), {.id = RandomId(1)})->rejection);
+  ASSERT_TRUE(Do("1", Deposit(7)).ok());
   clock_.Advance(absl::Hours(168));
-  EXPECT_TRUE(Do("1", Deposit(5), {.id = RandomId(1)})->duplicate) << "the last moment of the retention";
+  EXPECT_TRUE(Do("1", Withdraw(5), {.id = RandomId(1)})->duplicate) << "the last moment of the retention";
   clock_.Advance(absl::Seconds(1));
-  const Outcome again = Do("1", Deposit(5), {.id = RandomId(1)});
+  const Outcome again = Do("1", Withdraw(5), {.id = RandomId(1)});
   ASSERT_TRUE(again.ok()) << again.status();
   EXPECT_FALSE(again->duplicate);
-  EXPECT_EQ(Balance("1"), 10);
+  EXPECT_EQ(Balance("1"), 2);
 }
 
 // A version 7 id may be old and its outcome young: the outcome counts.

@@ -83,7 +83,8 @@ class Token(Command):
         (folder / "keys.json").write_text(json.dumps({"keys": [key.jwk]}))
         self.token = key.sign({"iss": issuer, "aud": "notes", "sub": self.new_id(), "jti": self.new_id(), "iat": now,
                                "exp": now + 86400, "clients": "*", "roles": ["author", "reviewer"]})
-        return f"--oidc_issuer={issuer}", "--oidc_audience=notes", f"--oidc_keys_file={folder}/keys.json"
+        return (f"--oidc_issuer={issuer}", "--oidc_audience=notes", f"--oidc_keys_file={folder}/keys.json",
+                "--oidc_allowed_clients=*")
 
     def commands(self) -> list[dict[str, Any]]:
         bearer = {"Authorization": f"Bearer {self.token}"}

@@ -1,6 +1,5 @@
 #include "payee/directory.h"
 
-#include <optional>
 #include <string>
 
 namespace payee {
@@ -10,16 +9,14 @@ void Directory::On(const daybook::Recorded<v1::Registered>& recorded, daybook::V
   entry.set_id(std::string(recorded.stream.key()));
   entry.set_name(recorded.event.name());
   entry.set_version(recorded.revision.value());
-  out.Put(recorded.stream.key(), entry.SerializeAsString());
+  out.Put(recorded.stream.key(), entry);
 }
 
 void Directory::On(const daybook::Recorded<v1::Suspended>& recorded, daybook::ViewWriter& out) {
-  const std::optional<std::string> stored = out.Get(recorded.stream.key());
-  v1::Entry entry;
-  if (!stored.has_value() || !entry.ParseFromString(*stored)) return out.Fail("suspended, but not in the directory");
-  entry.set_suspended_because(recorded.event.reason());
-  entry.set_version(recorded.revision.value());
-  out.Put(recorded.stream.key(), entry.SerializeAsString());
+  out.Update<v1::Entry>(recorded.stream.key(), [&](v1::Entry& entry) {
+    entry.set_suspended_because(recorded.event.reason());
+    entry.set_version(recorded.revision.value());
+  });
 }
 
 }  // namespace payee

@@ -28,6 +28,8 @@ using write_back::v1::Refusal;
 namespace {
 
 constexpr std::string_view kAsk = "ask";  // the deadline
+// The handlers compare with what BOS or the operator already has, so they send no idempotency key.
+constexpr std::string_view kStep = "write back";
 constexpr std::chrono::milliseconds kPause{100};
 constexpr std::chrono::microseconds kPauseMax = std::chrono::seconds(30);
 constexpr int kRejectionsMax = 8;  // they take 13 seconds
@@ -42,7 +44,7 @@ void Ask(write_back::v1::State& state, Reaction& out) {
   question.set_legacy_id(state.legacy_id());
   question.set_set_aside(state.set_aside());
   question.set_follows_unanswered(state.follows_unanswered());
-  out.Call(WriteBack::kBos, question);
+  out.Call(WriteBack::kBos, question, kStep);
 }
 
 void Begin(std::int64_t since_us, write_back::v1::State& state, Reaction& out) {
@@ -68,7 +70,7 @@ void Park(write_back::v1::State& state, Reaction& out) {
   write_back::v1::Parked parked;
   parked.set_since_us(state.since_us());
   *parked.mutable_last() = state.last();
-  out.Call(WriteBack::kOperator, parked);
+  out.Call(WriteBack::kOperator, parked, kStep);
 }
 
 // The pauses get longer as long as the trouble is the same.
@@ -107,13 +109,13 @@ void NoteRefusal(const Answer& answer, write_back::v1::State& state, Reaction& o
     refusal.set_reason(answer.reason());
     refusal.set_since_us(state.since_us());
     refusal.mutable_parts()->Assign(parts.begin(), parts.end());
-    out.Call(WriteBack::kPerson, refusal);
+    out.Call(WriteBack::kPerson, refusal, kStep);
   } else if (state.has_refused() && parts.empty()) {
     state.clear_refused();
     out.CancelCall(WriteBack::kPerson);
   } else if (state.has_refused() && !absl::c_equal(parts, state.refused().parts())) {
     state.mutable_refused()->mutable_parts()->Assign(parts.begin(), parts.end());
-    out.Call(WriteBack::kPerson, state.refused());
+    out.Call(WriteBack::kPerson, state.refused(), kStep);
   }
 }
 
@@ -201,7 +203,7 @@ void WriteBack::React(State& state, const DeadlineReached&, Reaction& out) { Ask
 void WriteBack::TakeDecision(State& state, const CallAnswered& answered, Reaction& out) {
   const Refusal refusal = state.refused();
   const Decision decision = answered.As<Decision>().value_or(Decision());
-  if (decision.what() == Decision::WHAT_UNSPECIFIED) return out.Call(kPerson, refusal);  // it was a long time
+  if (decision.what() == Decision::WHAT_UNSPECIFIED) return out.Call(kPerson, refusal, kStep);  // it was a long time
   state.clear_refused();
   if (decision.what() == Decision::WHAT_ACCEPT) return state.set_accepted(state.set_aside());
   state.clear_set_aside();

@@ -40,6 +40,7 @@ struct Authentication {
   // sends unknown operators to the admin page /console/login.
   std::function<absl::StatusOr<Caller>(HeaderValues)> identify_session = {};
   bool grants_all_clients = false;  // every caller gets them, so App::OwnedBy is refused
+  bool assumes_tenants = false;     // by default, and not by a choice, so a service without owners is refused
   // For --print_access: says where callers' rights come from, as pairs of a label and a text. May be empty.
   std::function<absl::StatusOr<std::vector<std::pair<std::string, std::string>>>(const EdgeSettings&)> describe = {};
 };

@@ -169,8 +169,10 @@ absl::StatusOr<app::internal::PublicAddresses> Assembly::StartEdges() {
                         [](const auto& one) { return dynamic_cast<app::internal::ServesLog*>(one.get()) == nullptr; });
   for (const auto& extension : describing) routes.openapi_paths.push_back(extension->OpenApiPaths());
   DAYBOOK_RETURN_IF_ERROR(app::internal::AddDeclaredRoutes(info, parts, *engine, external.write_refusal, routes, host));
+  const std::size_t declared_services = routes.grpc.size();
   for (const auto& extension : extensions) DAYBOOK_RETURN_IF_ERROR(extension->Serve(context, routes.rest, routes.grpc));
   routes.edges = &settings.edges;
+  DAYBOOK_RETURN_IF_ERROR(app::internal::CheckMethodsAreServed(routes, declared_services));
   return serve(*engine, std::move(routes));
 }
 
@@ -194,6 +196,7 @@ absl::Status Assembly::StartAccessControl() {
   DAYBOOK_RETURN_IF_ERROR(app::internal::CheckPorts(parts, extensions, edges));
   DAYBOOK_RETURN_IF_ERROR(app::internal::StartAuthentication(edges, host));
   DAYBOOK_RETURN_IF_ERROR(app::internal::CheckAccess(parts, edges));
+  DAYBOOK_RETURN_IF_ERROR(app::internal::CheckHasTenants(parts, extensions, edges));
   if (edges.admission.authentication) app::internal::ReserveProcessNames(parts, *edges.admission.authentication);
   return absl::OkStatus();
 }

@@ -24,6 +24,7 @@
 #include "daybook/app/query.h"
 #include "daybook/app/schedule.h"
 #include "daybook/app/settings.h"
+#include "daybook/codec/internal/row_writer.h"
 #include "daybook/codec/upcasters.h"
 #include "daybook/core/aggregate.h"
 #include "daybook/core/outbox.h"
@@ -176,13 +177,13 @@ class App {
   template <Aggregate A, class C>
   App& Command(http::Method method, std::string_view path);
 
-  // Adds a route that returns one row of P's read model. The row is a serialized M, and its key is the path's
-  // variables, joined with /. If M has a field `version`, that field is the ETag: set it to the event's revision.
+  // Adds a route that returns one row of P's read model. M is in P::RowMessage, and the row's key is the Key of
+  // the path's variables. If M has a field `version`, that field is the ETag: set it to the event's revision.
   template <class P, class M>
   App& View(std::string_view path);
 
-  // Adds a route that lists the rows of P's read model, page by page. If the path has variables, it lists only the rows
-  // whose keys start with those variables and a /.
+  // Adds a route that lists the rows of type M in P's read model, page by page. If the path has variables, it lists only
+  // the rows whose keys start with their KeyPrefix.
   template <class P, class M>
   App& List(std::string_view path);
 
@@ -388,6 +389,7 @@ App& App::Project() {
                                  codec::EventCodec<typename As::Event>(upcasters(As::kCategory))...);
                            },
                            {}});
+  parts_.models.back().rows = codec::internal::RowTypesOf<P>();
   (parts_.models.back().categories.emplace_back(As::kCategory), ...);
   if constexpr (projection::FoldingProjectionOf<P, As...>) {
     (parts_.models.back().folded.emplace_back(As::kCategory, &As::State::default_instance()), ...);
@@ -401,7 +403,7 @@ App& App::Project() {
 
 template <RunnableProcess P, process::From kFrom, Aggregate... As>
 App& App::Process() {
-  app::internal::CheckProcessInputs<P, As...>(static_cast<const typename P::Input*>(nullptr), parts_.warnings);
+  app::internal::CheckProcessInputs<As...>(static_cast<const typename P::Input*>(nullptr));
   Add<process::ProcessAggregate<P>>();
   parts_.aggregates.back().process_inputs = process::internal::StepCodeOf<P, As...>().new_slots;
   Project<process::TodoList<P, kFrom>, As..., process::ProcessAggregate<P>>();
@@ -416,7 +418,7 @@ App& App::Process() {
 template <RunnableProcess P, Aggregate... As>
 App& App::ProcessIf(std::function<std::optional<process::From>()> from) {
   using process::From;
-  app::internal::CheckProcessInputs<P, As...>(static_cast<const typename P::Input*>(nullptr), parts_.warnings);
+  app::internal::CheckProcessInputs<As...>(static_cast<const typename P::Input*>(nullptr));
   Add<process::ProcessAggregate<P>>();  // even if it is disabled: its events may be in the log
   parts_.aggregates.back().process_inputs = process::internal::StepCodeOf<P, As...>().new_slots;
   Project<process::TodoList<P, From::kNow>, As..., process::ProcessAggregate<P>>();
@@ -463,7 +465,7 @@ App& App::Command(http::Method method, std::string_view path) {
 
 template <class P, class M>
 App& App::View(std::string_view path) {
-  app::internal::CheckRowMessage<P, M>(std::string(path), parts_.warnings);
+  app::internal::CheckRowMessage<P, M>();
   parts_.views.push_back(
       {app::internal::ViewPart::Kind::kOne, std::string(path), std::string(P::kName), &M::default_instance()});
   parts_.NoteRoute(app::internal::ServiceParts::Route::kView);
@@ -472,7 +474,7 @@ App& App::View(std::string_view path) {
 
 template <class P, class M>
 App& App::List(std::string_view path) {
-  app::internal::CheckRowMessage<P, M>(std::string(path), parts_.warnings);
+  app::internal::CheckRowMessage<P, M>();
   parts_.views.push_back(
       {app::internal::ViewPart::Kind::kList, std::string(path), std::string(P::kName), &M::default_instance()});
   parts_.NoteRoute(app::internal::ServiceParts::Route::kView);

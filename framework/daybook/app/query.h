@@ -14,18 +14,20 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/caller.h"
 #include "daybook/base/status.h"
+#include "daybook/core/key.h"
 #include "daybook/store/key_value.h"
 
 namespace daybook {
 
 // The rows of a read model, as the handler of an App::Query sees them.
 //
-//   DAYBOOK_RETURN_IF_ERROR(rows.ScanPrefix<v1::Course>("acme/", [&](std::string_view key, const v1::Course& course) {
+//   DAYBOOK_RETURN_IF_ERROR(rows.ScanPrefix<v1::Course>(KeyPrefix(campus), [&](auto key, const v1::Course& course) {
 //     seats += course.seats();
 //     return true;
 //   }));
 //
-// Errors: QUERY_TOO_LARGE once a request has read 100,000 rows or 64 MiB; kDataLoss if a row is not an M; and
+// Errors: QUERY_TOO_LARGE once a request has read 100,000 rows or 64 MiB; kDataLoss if a row is damaged; kInternal
+// if M is not in the projection's RowMessage; BAD_PARAMETER if a key was joined by hand from a parameter with a /; and
 // CLIENT_NOT_ALLOWED if the caller is restricted, M has no owner field, and the query is not Shared.
 //
 // Thread safety: use it only during the handler's call, on that thread.
@@ -33,6 +35,7 @@ namespace daybook {
 //   1. All reads of one request see the same snapshot.
 //   2. Rows of clients that the caller may not read are absent. So are the rows that its views and lists would hide,
 //      unless the query is Unprotected.
+//   3. Rows of other types than M are absent.
 class QueryRows {
  public:
   virtual ~QueryRows() = default;

@@ -37,6 +37,11 @@ bool IgnoresTenants(const internal::Trust& trust) {
   return trust.options.clients_claim == internal::kNoTenants && !trust.lists_clients();
 }
 
+bool AssumesTenants(const internal::Trust& trust) {
+  return trust.options.clients_claim == OidcOptions().clients_claim && !trust.lists_clients() &&
+         trust.options.grants.empty();
+}
+
 absl::Status StartOidc(const OidcOptions& options, app::EdgeSettings& edges, app::Host& host) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<internal::Trust> trusts, internal::ReadTrusts(options));
   std::vector<internal::Issuer*> issuers;
@@ -50,6 +55,7 @@ absl::Status StartOidc(const OidcOptions& options, app::EdgeSettings& edges, app
   running.identify = std::bind_front(internal::IdentifyBearer, verifiers);
   running.security_scheme = R"({"type":"http","scheme":"bearer","bearerFormat":"JWT"})";
   running.grants_all_clients = std::ranges::any_of(trusts, IgnoresTenants);
+  running.assumes_tenants = std::ranges::all_of(trusts, AssumesTenants);
   if (options.console_client.empty()) return absl::OkStatus();
   return internal::AddConsoleLogin(options, *issuers.front(), *verifiers.front(), edges, host);
 }

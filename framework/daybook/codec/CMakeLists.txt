@@ -1,7 +1,7 @@
 daybook_module(codec
-  HEADERS envelope.h event_codec.h message_codec.h schema_compatibility.h upcasters.h
+  HEADERS envelope.h event_codec.h message_codec.h schema_compatibility.h upcasters.h internal/row_writer.h
   SOURCES envelope.cc event_codec.cc message_codec.cc schema_compatibility.cc upcasters.cc
-          internal/personal_data.cc internal/stored_schemas.cc
+          internal/personal_data.cc internal/row_writer.cc internal/stored_schemas.cc
   PUBLIC daybook::base protobuf::libprotobuf
   PRIVATE daybook::proto)
 

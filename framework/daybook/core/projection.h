@@ -12,25 +12,60 @@
 #include <variant>
 #include <vector>
 
+#include "daybook/core/key.h"
 #include "daybook/core/recorded.h"
+
+namespace google::protobuf {
+class Message;
+}  // namespace google::protobuf
 
 namespace daybook {
 
-// Where a projection writes its read model: an ordered map of bytes, committed with the checkpoint in one batch.
+// Where a projection writes its read model: an ordered map of rows, committed with the checkpoint in one batch.
 //
-//   if (auto old = out.Get(key)) out.Delete(*old);
-//   out.Put(key, rendered);
+//   out.Put(Key(row.client_id(), row.id()), row);
+//   out.Update<pb::Entry>(recorded.stream.key(), [&](pb::Entry& entry) { entry.set_name(recorded.event.name()); });
+//
+// A row is a protobuf message, or bytes. If the projection declares a RowMessage, these mistakes call Fail:
+//   1. A message of another type is stored.
+//   2. Bytes are stored, although RowMessage is a variant. Such rows would not know their type.
+//   3. A key was joined by hand from a value that has a /. Use Key instead.
 //
 // Thread safety: used by one thread, during the call only. Keys: 1 byte to 64 KiB. Values: up to 64 MiB.
 class ViewWriter {
  public:
   virtual ~ViewWriter() = default;
 
-  // The present value, with what this batch has staged; nullopt if there is none.
-  virtual std::optional<std::string> Get(std::string_view key) = 0;
+  // Returns the row, including what this batch has staged. nullopt: there is none, or it has another type of the
+  // variant. A row that cannot be parsed calls Fail.
+  template <class Row>
+  std::optional<Row> Get(std::string_view key) {
+    const std::optional<std::string> bytes = Get(key);
+    Row row;
+    if (!bytes || !Decode(*bytes, row)) return std::nullopt;
+    return row;
+  }
 
-  // Sets the value. Visible to readers once the batch is committed.
+  // Stores a message, which is serialised deterministically. Readers see it once the batch is committed.
+  void Put(const Key& key, const google::protobuf::Message& row) { Put(key, Encode(row)); }
+  void Put(std::string_view key, const google::protobuf::Message& row) { Put(key, Encode(row)); }
+
+  // Calls `change(Row&)`, and stores the result. It calls Fail if Get<Row> finds nothing.
+  template <class Row, std::invocable<Row&> Change>
+  void Update(std::string_view key, Change change) {
+    std::optional<Row> row = Get<Row>(key);
+    if (!row) {
+      return Fail("Update found no " + std::string(Row::descriptor()->full_name()) +
+                  " under its key. If the row can be missing, use Get and Put");
+    }
+    change(*row);
+    PutUnambiguous(key, Encode(*row));
+  }
+
+  // The same for rows of bytes.
+  virtual std::optional<std::string> Get(std::string_view key) = 0;
   virtual void Put(std::string_view key, std::string_view value) = 0;
+  void Put(const Key& key, std::string_view value) { PutUnambiguous(key, value); }
 
   // Removes the key; nothing happens if it is not there.
   virtual void Delete(std::string_view key) = 0;
@@ -46,6 +81,18 @@ class ViewWriter {
       [[maybe_unused]] std::size_t limit = std::numeric_limits<std::size_t>::max()) {
     Fail("this ViewWriter cannot scan its rows: override ScanPrefix");
     return {};
+  }
+
+ private:
+  // The writer that a service or a ProjectionSpec passes to On implements these.
+  virtual void PutUnambiguous(std::string_view key, std::string_view value) { Put(key, value); }
+  virtual std::string Encode(const google::protobuf::Message& /*row*/) {
+    Fail("this ViewWriter cannot store messages: test the projection with a ProjectionSpec");
+    return {};
+  }
+  virtual bool Decode(std::string_view /*bytes*/, google::protobuf::Message& /*row*/) {
+    Fail("this ViewWriter cannot read messages: test the projection with a ProjectionSpec");
+    return false;
   }
 };
 
@@ -119,8 +166,8 @@ inline constexpr bool kNamesAnEvent<P, std::variant<Es...>> = (HasOwnOn<P, Recor
 //
 // Two streams need the same key if the order among their events changes a row.
 //
-// A projection with routes names the protobuf message of its rows, or a std::variant of several. A route with another
-// message then does not compile:
+// A projection with routes must name the protobuf message of its rows, or a std::variant of several. Each route then
+// shows only the rows of its own type:
 //
 //   using RowMessage = pb::Entry;
 //

@@ -4,6 +4,10 @@
 #include <compare>
 #include <cstdint>
 
+namespace google::protobuf {
+class Timestamp;
+}  // namespace google::protobuf
+
 namespace daybook {
 
 // A moment in UTC, counted in microseconds since 1970-01-01T00:00:00Z.
@@ -18,12 +22,34 @@ class Timestamp {
   static constexpr Timestamp FromMicros(std::int64_t us) { return Timestamp(us); }
   static constexpr Timestamp FromMillis(std::int64_t ms) { return Timestamp(ms * 1000); }
 
+  // Converts a google.protobuf.Timestamp. It rounds down to microseconds, and clamps to protobuf's years 1 to 9999.
+  template <class Proto = google::protobuf::Timestamp>
+  static Timestamp FromProto(const Proto& time) {
+    constexpr std::int64_t kSecondsMin = -62'135'596'800;
+    constexpr std::int64_t kSecondsMax = 253'402'300'799;
+    if (time.seconds() < kSecondsMin) return Timestamp(kSecondsMin * kMicrosPerSecond);
+    if (time.seconds() > kSecondsMax) return Timestamp((kSecondsMax + 1) * kMicrosPerSecond - 1);
+    return Timestamp(time.seconds() * kMicrosPerSecond + time.nanos() / 1000);
+  }
+
+  // Returns a google.protobuf.Timestamp: *row.mutable_opened_at() = recorded.metadata.recorded_at.ToProto();
+  template <class Proto = google::protobuf::Timestamp>
+  Proto ToProto() const {
+    const std::int64_t rest = micros_ % kMicrosPerSecond;
+    Proto time;
+    time.set_seconds(micros_ / kMicrosPerSecond - (rest < 0 ? 1 : 0));
+    time.set_nanos(static_cast<std::int32_t>((rest < 0 ? rest + kMicrosPerSecond : rest) * 1000));
+    return time;
+  }
+
   constexpr std::int64_t micros() const { return micros_; }
   constexpr std::int64_t millis() const { return micros_ / 1000; }
 
   friend constexpr auto operator<=>(Timestamp, Timestamp) = default;
 
  private:
+  static constexpr std::int64_t kMicrosPerSecond = 1'000'000;
+
   constexpr explicit Timestamp(std::int64_t us) : micros_(us) {}
 
   std::int64_t micros_ = 0;

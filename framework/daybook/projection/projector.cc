@@ -118,12 +118,6 @@ absl::Status ProjectionRunner::AddBody(std::unique_ptr<internal::ProjectionBody>
     return absl::AlreadyExistsError(absl::StrCat("projection ", ToAbsl(body->name()), " was added before"));
   }
   DAYBOOK_RETURN_IF_ERROR(body->CheckUpcasters());
-  if (body->has_only_catch_all()) {
-    Log(LogLevel::kWarning,
-        "a projection has only a generic On, so it gets folded states and no events. Declare its parameter as "
-        "Folded<State> or Recorded<E>",
-        {{"projection", std::string(body->name())}});
-  }
   DAYBOOK_ASSIGN_OR_RETURN(const auto table, internal::OpenLiveTable(impl_->models, body->name()));
   DAYBOOK_ASSIGN_OR_RETURN(const std::size_t index, impl_->board.AddName(body->name()));
   body->LimitMemory(impl_->options.fold_cache_bytes_max);

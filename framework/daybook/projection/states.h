@@ -22,6 +22,8 @@ namespace daybook::projection {
 // model needs a new name or a rebuild if it later gets an On or a Trim of its own.
 template <class A>
 struct States {
+  using RowMessage = typename A::State;
+
   static void On(const Folded<typename A::State>& folded, ViewWriter& out) {
     typename A::State name;
     if constexpr (requires { name.set_id(std::string()); }) name.set_id(std::string(folded.stream.key()));

@@ -3,8 +3,7 @@ daybook_module(testing
   HEADERS data_fault.h eventually.h fake_clock.h fake_ids.h process_spec.h projection_spec.h seeded_bug.h spec.h
           outbox_spec.h internal/given_parts.h
   SOURCES internal/given_parts.cc projection_spec.cc spec.cc
-  PUBLIC daybook::base protobuf::libprotobuf GTest::gtest
-  PRIVATE daybook::codec)
+  PUBLIC daybook::base daybook::codec protobuf::libprotobuf GTest::gtest)
 
 # The contracts that every store passes, for authors of stores.
 daybook_module(testing_store

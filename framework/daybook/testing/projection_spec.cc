@@ -68,7 +68,10 @@ std::string SpecRows::Difference(std::string_view key, std::string_view expected
 std::string SpecRows::Difference(std::string_view key, const google::protobuf::Message& expected) const {
   const auto row = rows_.find(key);
   const std::unique_ptr<google::protobuf::Message> actual(expected.New());
-  if (row == rows_.end() || !actual->ParseFromString(row->second)) return Difference(key, WireBytes(expected));
+  if (row == rows_.end()) return Difference(key, WireBytes(expected));
+  const std::optional<std::string_view> bytes = codec::internal::RowBytesAs(expected, row->second);
+  if (!bytes) return "the row " + row->first + " is not a " + std::string(expected.GetTypeName());
+  if (!actual->ParseFromString(std::string(*bytes))) return Difference(key, WireBytes(expected));
   if (google::protobuf::util::MessageDifferencer::Equals(expected, *actual)) return "";
   return "the row " + row->first + " differs\nexpected: " + Describe(expected) + "actual: " + Describe(*actual);
 }

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "daybook/codec/internal/row_writer.h"
 #include "daybook/core/aggregate.h"
 #include "daybook/core/projection.h"
 #include "daybook/projection/folding.h"
@@ -173,10 +174,12 @@ class ProjectionSpec {
           stream.state.has_value() ? std::any_cast<State&>(stream.state) : stream.state.template emplace<State>();
       A::Evolve(state, event);
       if (metadata.event_index + 1 < metadata.event_count) return;
-      P::On(projection::Folded<State>{state, id, revision, position, PartitionId(), metadata, stream.memo}, model.out);
+      codec::internal::RowWriter rows(model.out, codec::internal::RowTypesOf<P>(), id, state);
+      P::On(projection::Folded<State>{state, id, revision, position, PartitionId(), metadata, stream.memo}, rows.out());
       if constexpr (requires { P::Trim(state); }) P::Trim(state);
     } else {
-      P::On(Recorded<E>{event, id, revision, position, PartitionId(), metadata}, model.out);
+      codec::internal::RowWriter rows(model.out, codec::internal::RowTypesOf<P>(), id, event);
+      P::On(Recorded<E>{event, id, revision, position, PartitionId(), metadata}, rows.out());
     }
   }
 

@@ -126,9 +126,9 @@ struct ActiveByClient {
     v1::CustomerState row = customer.state;
     row.set_id(std::string(customer.stream.key()));
     row.set_version(customer.revision.value());
-    const std::string key = row.client_id() + "/" + row.id();
+    const daybook::Key key(row.client_id(), row.id());
     if (!row.active()) return out.Delete(key);
-    out.Put(key, row.SerializeAsString());
+    out.Put(key, row);
   }
 };
 static_assert(daybook::projection::FoldingProjectionOf<ActiveByClient, Customer>);

@@ -82,9 +82,9 @@ class AdminTest(OperatorsCase):
         self.assertIn("needs both", run_program(SCHOOL, self.protected[-1], code=2).stderr)
 
     def test_the_examples_require_tokens(self):
-        for program, line, status in (("transfers", "GET /accounts", 200),
-                                      ("payee", "GET /payees/1", 404)):
-            service = self.example(program)
+        for program, flags, line, status in (("transfers", [], "GET /accounts", 200),
+                                             ("payee", ["--oidc_allowed_clients=*"], "GET /payees/1", 404)):
+            service = self.example(program, *flags)
             self.wait_ready(service)
             self.assertEqual([send(service, token, line).status for token in ("", self.root)], [401, status])
 

@@ -12,8 +12,7 @@ from tests.data_fault import data_fault
 from tests.system.auth.case import ADMIN_ROLES, AuthCase, bearer, grpc_code, send
 from tests.system.service import Service, wait_for
 
-FLAGS = (*ADMIN_ROLES, "--partitions=2", "--log_level=debug", "--roles_header=X-Roles",
-         "--read_clients_header=X-Read", "--write_clients_header=X-Write")
+FLAGS = (*ADMIN_ROLES, "--partitions=2", "--log_level=debug")
 FORGED = {"x-caller-identity": "ann", "x-roles": "*", "x-read": "*", "x-write": "*"}
 BODY = {"school": "north", "student_id": "ann"}
 KEY_E1 = b"\n\x02e1"  # a message whose first field is that id

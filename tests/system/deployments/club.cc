@@ -139,9 +139,7 @@ struct LastTicks {
   using RowMessage = daybook::v1::TimePassed;
 
   static void On(const Recorded<daybook::v1::ScheduleStarted>&, ViewWriter&) {}
-  static void On(const Recorded<RowMessage>& tick, ViewWriter& out) {
-    out.Put(tick.event.name(), tick.event.SerializeAsString());
-  }
+  static void On(const Recorded<RowMessage>& tick, ViewWriter& out) { out.Put(tick.event.name(), tick.event); }
 };
 
 // Calls the partner until it issues the card.

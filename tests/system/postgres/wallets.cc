@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "daybook/app/app.h"
 #include "daybook/base/config.h"
 #include "daybook/core/outbox.h"
@@ -70,6 +71,12 @@ struct Wallet {
   static Decision Decide(const State&, const v1::Describe& describe, const Context&) {
     v1::Described described;
     if (describe.has_details()) *described.mutable_details() = describe.details();
+    // No command may contain a NUL, so the tests send the symbol for it.
+    const auto decode = [](std::string& text) { absl::StrReplaceAll({{"␀", absl::string_view("\0", 1)}}, &text); };
+    if (describe.has_details()) {
+      decode(*described.mutable_details()->mutable_user());
+      for (std::string& label : *described.mutable_details()->mutable_labels()) decode(label);
+    }
     return Emit(described);
   }
   static Decision Decide(const State&, const v1::Forget&, const Context&) { return Emit(v1::Forgotten()); }
@@ -144,6 +151,7 @@ struct Trail {
 };
 
 struct EmbeddedTrail : Trail {
+  using RowMessage = v1::WalletState;
   template <class E>
   static void On(const daybook::Recorded<E>& recorded, daybook::ViewWriter& out) {
     v1::WalletState step;

@@ -9,11 +9,12 @@
 #include <string_view>
 #include <type_traits>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "daybook/app/internal/declaration_checks.h"
 #include "daybook/app/query.h"
+#include "daybook/codec/internal/row_writer.h"
 
 namespace daybook::app::internal {
 
@@ -25,9 +26,9 @@ struct QueryPart {
 
   std::string path;
   std::string model;
-  const Message* request;                 // the default instance
-  const Message* response;                // the default instance
-  std::vector<const Message*> rows = {};  // the projection's RowMessage, if it declares one
+  const Message* request;               // the default instance
+  const Message* response;              // the default instance
+  codec::internal::RowTypes rows = {};  // empty if `start` is set
   std::function<Result(const Message&, const QueryRows&)> read = {};
   std::function<void(const Message&, const Caller&, Reply)> start = {};
   std::vector<std::string> roles = {};
@@ -35,15 +36,6 @@ struct QueryPart {
   std::vector<rules::CallerRule> caller_rules = {};
   bool is_unprotected = false;
 };
-
-template <class M>
-std::vector<const QueryPart::Message*> RowTypesOf(const M* /*type*/) {
-  return {&M::default_instance()};
-}
-template <class... Ms>
-std::vector<const QueryPart::Message*> RowTypesOf(const std::variant<Ms...>* /*types*/) {
-  return {&Ms::default_instance()...};
-}
 
 template <class Response>
 QueryPart::Result UntypedResponse(absl::StatusOr<Response> response) {
@@ -56,9 +48,8 @@ QueryPart QueryPartOf(std::string_view path, Handler handler) {
   QueryPart part = {std::string(path), std::string(P::kName), &Request::default_instance(),
                     &Response::default_instance()};
   if constexpr (std::is_invocable_r_v<absl::StatusOr<Response>, const Handler&, const Request&, const QueryRows&>) {
-    if constexpr (requires { typename P::RowMessage; }) {
-      part.rows = RowTypesOf(static_cast<const typename P::RowMessage*>(nullptr));
-    }
+    CheckDeclaresRowMessage<P>();
+    part.rows = codec::internal::RowTypesOf<P>();
     part.read = [handler = std::move(handler)](const QueryPart::Message& request, const QueryRows& rows) {
       return UntypedResponse<Response>(handler(static_cast<const Request&>(request), rows));
     };

@@ -7,7 +7,6 @@
 #include "daybook/app/conditions.h"
 #include "daybook/app/internal/lists/list_index.h"
 #include "daybook/app/internal/startup/model_records.h"
-#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/model_tables.h"
 
@@ -27,9 +26,6 @@ std::string ServiceParts::FirstVersionOf(std::string model) const {
 }
 
 absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, projection::ProjectionRunner& runner) {
-  for (const std::string& warning : parts.warnings) {
-    Log(LogLevel::kWarning, "a declaration may be wrong", {{"why", warning}});
-  }
   for (const std::string& model : ModelsToDelete(parts)) {
     DAYBOOK_RETURN_IF_ERROR(projection::internal::DropModel(read_models, model));
   }

@@ -22,6 +22,7 @@
 #include "daybook/app/internal/query_part.h"
 #include "daybook/bus/command_router.h"
 #include "daybook/codec/event_codec.h"
+#include "daybook/codec/internal/row_writer.h"
 #include "daybook/codec/upcasters.h"
 #include "daybook/core/aggregate.h"
 #include "daybook/http/types.h"
@@ -198,6 +199,7 @@ struct ModelPart {
   std::vector<std::string> categories = {};                         // whose events it reads
   bool is_external = false;                // an extension keeps it in another database, and `add` does nothing
   std::vector<HandlerPart> handlers = {};  // none if it takes states
+  codec::internal::RowTypes rows = {};
 };
 
 struct ViewPart {
@@ -305,10 +307,9 @@ struct ServiceParts {
   std::string owner_field;                   // "" = not declared
   std::vector<std::string> shared_categories;
   enum class Route { kNone, kCommand, kView, kHistory, kQuery };
-  Route last_route = Route::kNone;    // the kind of the most recently declared route
-  bool follows_route = false;         // no aggregate, read model or extension was added since
-  absl::Status mistake;               // the first misuse of a method of App
-  std::vector<std::string> warnings;  // possible mistakes in the declarations, logged at startup
+  Route last_route = Route::kNone;  // the kind of the most recently declared route
+  bool follows_route = false;       // no aggregate, read model or extension was added since
+  absl::Status mistake;             // the first misuse of a method of App
   std::optional<Authentication> authentication;
   bool has_caller_rules = false;
   std::vector<ProtectionPart> protections;

@@ -203,12 +203,33 @@ TEST_F(AccessTest, AnEmptyAddressTurnsItsApiOff) {
 
 TEST_F(AccessTest, MistakesInDeclarationsAreRefusedByName) {
   EXPECT_THAT(Refusal(RestrictedApp().Add<Plan>()), HasSubstr("PlanState, the state of the aggregate plan, has no"));
-  EXPECT_THAT(Refusal(RestrictedApp().View<Accounts, v1::PlanState>("/plans/{id}")),
+  EXPECT_THAT(Refusal(RestrictedApp().Project<Plans, Plan>().View<Plans, v1::PlanState>("/plans/{id}")),
               HasSubstr("PlanState, the row of /plans/{id}, has no string field tenant"));
   EXPECT_THAT(Refusal(NewApp().Needs("support")), HasSubstr("call it after the route"));
   EXPECT_THAT(Refusal(BasicApp().Needs("*")), HasSubstr("a role has 1 to 256"));
   EXPECT_THAT(Refusal(BasicApp().Shared()), HasSubstr("must follow a View or a List"));
   EXPECT_THAT(Refusal(RestrictedApp().OwnedBy("name")), HasSubstr("exactly one owner field"));
+}
+
+TEST_F(AccessTest, AGrpcMethodWithoutARouteIsRefused) {
+  App app({.name = "accounts", .about = "Accounts.", .version = "0.1.0"});
+  app.Add<Account>().Project<Accounts, Account>().View<Accounts, v1::AccountState>("/accounts/{id}");
+  EXPECT_THAT(Refusal(app),
+              HasSubstr("methods: access_test.v1.Accounts.EnableAccount, access_test.v1.Accounts.ListAccounts."));
+  settings_.edges.grpc_address = "";
+  Start(app);
+}
+
+TEST_F(AccessTest, AnAuthenticationThatDoesNotFitTheServiceIsRefused) {
+  const auto refusal = [&](App app, Authentication authentication) {
+    authentication.identify = [](HeaderValues) -> absl::StatusOr<Caller> { return Caller::Unlimited(); };
+    return Refusal(app.Authenticate(std::move(authentication)));
+  };
+  EXPECT_THAT(refusal(BasicApp(), {}), HasSubstr("Remove --read_clients_header"));
+  settings_.edges.admission = {};
+  EXPECT_THAT(refusal(BasicApp(), {.assumes_tenants = true}), HasSubstr("--oidc_clients_claim=none"));
+  EXPECT_EQ(refusal(BasicApp(), {.grants_all_clients = true}), "OK");
+  EXPECT_EQ(refusal(RestrictedApp(), {.assumes_tenants = true}), "OK");
 }
 
 TEST_F(AccessTest, EveryClientReadsSharedDataAndOnlyARoleOrAllClientsChangeIt) {

@@ -238,5 +238,14 @@ TEST(AppMistakesTest, AreNamedWhenItStarts) {
   EXPECT_THAT(refused(same_version), HasSubstr("the same ETags"));
 }
 
+TEST(AppAccessTest, GivingEveryCallerAllClientsNeedsAConfirmation) {
+  const auto identify = [](HeaderValues) -> absl::StatusOr<Caller> { return Caller::Unlimited(); };
+  const testing::TemporaryDirectory directory;
+  App app = MakeParcelApp();
+  app.Authenticate({.identify = identify, .grants_all_clients = true});
+  EXPECT_THAT(app.Start(Settings::ForTests(directory.path())).status().ToString(),
+              ::testing::HasSubstr("the aggregate parcel has a client_id"));
+}
+
 }  // namespace
 }  // namespace daybook::app

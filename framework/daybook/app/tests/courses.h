@@ -29,14 +29,14 @@ struct Course {
 
 struct Courses {
   static constexpr std::string_view kName = "courses.v1";
-  using RowMessage = std::variant<v1::Course, v1::RenamedCourse>;
+  using RowMessage = v1::Course;
 
   static void On(const Recorded<v1::Course>& recorded, ViewWriter& out) {
     const v1::Course& course = recorded.event;
     if (course.campus().empty()) return out.Fail("no campus");
-    const std::string key = course.campus() + "/" + course.id();
+    const Key key(course.campus(), course.id());
     if (course.cancelled()) return out.Delete(key);
-    out.Put(key, course.SerializeAsString());
+    out.Put(key, course);
   }
 };
 

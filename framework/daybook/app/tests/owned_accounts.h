@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "access_test/v1/accounts.pb.h"
 #include "daybook/app/app.h"
+#include "daybook/app/tests/other_methods.h"
 #include "daybook/grpc/status.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/projection/folding.h"
@@ -64,6 +65,7 @@ using Account = AccountWith<v1::Enabled>;
 // A closed account has no row, and the row of an account named "damaged" is not a message.
 struct Accounts {
   static constexpr std::string_view kName = "accounts.v1";
+  using RowMessage = v1::AccountState;
 
   static void On(const projection::Folded<v1::AccountState>& account, ViewWriter& out) {
     v1::AccountState row = account.state;
@@ -73,7 +75,11 @@ struct Accounts {
   }
 };
 
-inline App NewApp() { return App({.name = "accounts", .about = "Accounts.", .version = "0.1.0"}); }
+inline App NewApp() {
+  App app({.name = "accounts", .about = "Accounts.", .version = "0.1.0"});
+  app.With(OtherMethodsOf({"access_test.v1.Accounts", "access_test.v1.Courses", "access_test.v1.WalletService"}));
+  return app;
+}
 
 // Declares no access rule, list or history.
 inline App BasicApp() {

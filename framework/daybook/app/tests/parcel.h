@@ -59,9 +59,10 @@ inline std::atomic<bool> fails_at_13 = false;
 template <bool kByClient>
 struct Parcels {
   static constexpr std::string_view kName = kByClient ? "parcels_by_client.v1" : "parcels.v1";
+  using RowMessage = pb::Parcel;
 
   static std::string KeyOf(std::string_view id, std::string_view client_id) {
-    return kByClient ? absl::StrCat(std::string(client_id), "/", std::string(id)) : std::string(id);
+    return kByClient ? Key(client_id, id).text() : std::string(id);
   }
   static void On(const Recorded<pb::Sent>& recorded, ViewWriter& out) {
     const pb::Send& sent = recorded.event.parcel();
@@ -73,7 +74,7 @@ struct Parcels {
     *row.mutable_tags() = sent.tags();
     if (sent.has_due()) *row.mutable_due() = sent.due();
     row.set_version(recorded.revision.value());
-    if (kByClient) out.Put(absl::StrCat("client/", row.id()), row.client_id());
+    if (kByClient) out.Put(Key("client", row.id()), row.client_id());
     out.Put(KeyOf(row.id(), row.client_id()), row.SerializeAsString());
   }
   static void On(const Recorded<pb::Weighed>& recorded, ViewWriter& out) {
@@ -92,7 +93,7 @@ struct Parcels {
  private:
   static std::string Find(std::string_view id, ViewWriter& out) {
     if (!kByClient) return std::string(id);
-    return KeyOf(id, out.Get(absl::StrCat("client/", std::string(id))).value_or(""));
+    return KeyOf(id, out.Get(Key("client", id)).value_or(""));
   }
 };
 

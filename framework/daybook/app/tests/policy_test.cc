@@ -91,9 +91,14 @@ void ReplyWithBobsWallet(const v1::StatementRequest& /*request*/, const Caller& 
 
 rules::CallerRule Own() { return Role("staff") || CallerIs("owner"); }
 
+template <class Row>
+struct WalletsAs : Wallets {
+  using RowMessage = Row;
+};
+
 template <class Row = v1::WalletState>
 App& AddStatement(App& app) {
-  return app.Query<Wallets, v1::StatementRequest, v1::Statement>("/statements/{owner}", &ReadEveryRow<Row>);
+  return app.Query<WalletsAs<Row>, v1::StatementRequest, v1::Statement>("/statements/{owner}", &ReadEveryRow<Row>);
 }
 
 App WithRulesOnRoutes() {
@@ -117,6 +122,7 @@ App WithProtect() {
   app.History<Wallet>("/wallets/{id}/history");
   app.With(daybook::subscriptions::ServeWith({.roles = {"staff"}}));
   // [protect]
+  app.With(OtherMethodsOf({"access_test.v1.WalletService"}));
   app.Add<Payment>().Command<Payment, v1::Pay>(Method::kPut, "/payments/{id}");
   return app;
 }

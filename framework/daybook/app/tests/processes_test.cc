@@ -16,7 +16,6 @@
 #include "daybook/observe/metrics.h"
 #include "daybook/process/todo_list.h"
 #include "daybook/projection/projector.h"
-#include "daybook/projection/states.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/testing/eventually.h"
@@ -164,30 +163,6 @@ TEST_F(ProcessesTest, RemovingAProcessManagerWarnsOnceOfInstancesThatWaitForEven
     const std::string log = ::testing::internal::GetCapturedStderr();
     EXPECT_EQ(log.find("scales. Any instance that waits only for an event") != std::string::npos, is_first) << log;
   }
-}
-
-struct Unheard : Scales {
-  using Input = std::variant<pb::Sent, pb::Discard>;
-  using Scales::React;
-  using Scales::RouteOf;
-  static Route RouteOf(const Recorded<pb::Discard>&) { return Route::Ignore(); }
-  static void React(State&, const Recorded<pb::Discard>&, Reaction&) {}
-};
-
-struct ParcelStates : projection::States<ParcelAggregate> {
-  static constexpr std::string_view kName = "parcel_states.v1";
-};
-
-TEST_F(ProcessesTest, PossibleMistakesInTheDeclarationsAreLoggedAtStartup) {
-  App app({.name = "parcels"});
-  app.Add<ParcelAggregate>().Process<Unheard, From::kNow, ParcelAggregate>().Project<ParcelStates, ParcelAggregate>();
-  app.View<ParcelStates, pb::ParcelState>("/right/{id}").List<ParcelStates, pb::Send>("/wrong");
-  ::testing::internal::CaptureStderr();
-  Open(app);
-  const std::string log = ::testing::internal::GetCapturedStderr();
-  EXPECT_THAT(log, HasSubstr("scales never receives daybook_test.v1.Discard."));
-  EXPECT_THAT(log, HasSubstr("/wrong parses the rows of parcel_states.v1 as daybook_test.v1.Send"));
-  EXPECT_THAT(log, ::testing::Not(::testing::AnyOf(HasSubstr("/right"), HasSubstr("daybook_test.v1.Sent"))));
 }
 
 TEST_F(ProcessesTest, EachScrapeCountsTheListsOnce) {

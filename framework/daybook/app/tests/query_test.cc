@@ -5,7 +5,9 @@
 #include <string>
 #include <string_view>
 #include <thread>
+#include <type_traits>
 #include <utility>
+#include <variant>
 
 #include "daybook/app/embedded.h"
 #include "daybook/app/tests/courses.h"
@@ -22,7 +24,7 @@ absl::StatusOr<v1::SeatCount> CountSeats(const v1::CountSeats& request, const da
     if (course.starts_at().seconds() >= request.from().seconds()) count.set_seats(count.seats() + course.seats());
     return true;  // false would end the scan
   };
-  DAYBOOK_RETURN_IF_ERROR(rows.ScanPrefix<v1::Course>(request.campus() + "/", add));
+  DAYBOOK_RETURN_IF_ERROR(rows.ScanPrefix<v1::Course>(daybook::KeyPrefix(request.campus()), add));
   return count;
 }
 // [handler]
@@ -97,7 +99,72 @@ TEST_F(QueryTest, ATokenGivesReadYourWritesAndParkedEventsAreReported) {
     EXPECT_EQ(read.body, absl::StrCat(R"({"seats":)", i, "}"));
   }
   Write("PUT", "/courses/parked", R"({"seats":1})");
-  EXPECT_EQ(Get("/campuses/north/seats").Header("Missing-Changes"), "1");
+  EXPECT_EQ(Get("/campuses/north/seats").status, 503);
+  EXPECT_EQ(Get("/campuses/north/seats", As("*", "*", {{"Prefer", "handling=lenient"}})).Header("Missing-Changes"),
+            "1");
+}
+
+// Stores each course under its campus and id, and a summary of the campus under the campus alone.
+template <class Rows>
+struct Campuses {
+  static constexpr std::string_view kName = "courses.v1";
+  using RowMessage = Rows;
+
+  static void On(const Recorded<v1::Course>& recorded, ViewWriter& out) {
+    const v1::Course& course = recorded.event;
+    out.Put(Key(course.campus(), course.id()), course);
+    if constexpr (!std::is_same_v<Rows, v1::Course>) {
+      v1::ListCoursesRequest other;  // a Course with these field numbers cannot be parsed
+      other.set_sort(course.campus());
+      other.set_q("acme");
+      other.add_rooms(1);
+      out.Put(Key(course.campus()), other);
+      out.Put(Key(course.campus(), "summary"), other);
+    }
+  }
+};
+
+template <class Rows>
+App CampusApp() {
+  using P = Campuses<Rows>;
+  App app = NewApp();
+  app.Add<Course>().Project<P, Course>().template Command<Course, v1::Course>(Method::kPut, "/courses/{id}");
+  app.List<P, v1::Course>("/courses").IndexedBy("tenant").SortedBy("starts_at").WithTotal();
+  app.List<P, v1::Course>("/campuses/{campus}/courses").SortedBy("seats");
+  app.View<P, v1::Course>("/campuses/{campus}/courses/{code}");
+  app.Query<P, v1::CountSeats, v1::SeatCount>("/campuses/{campus}/seats", &CountSeats);
+  if constexpr (!std::is_same_v<Rows, v1::Course>) app.View<P, v1::ListCoursesRequest>("/campuses/{campus}");
+  return app;
+}
+
+TEST_F(QueryTest, EachRouteShowsOnlyItsOwnTypeAndKeys) {
+  Start(CampusApp<v1::Course>());
+  Put("a", R"("campus":"Biel","seats":1)");
+  Put("b", R"("campus":"Biel/Bienne","seats":2)");
+  Start(CampusApp<std::variant<v1::Course, v1::ListCoursesRequest>>());  // the stored rows have no type yet
+  Put("c", R"("campus":"Biel","seats":4)");
+  for (const std::string query : {"", "&tenant=acme", "&sort=starts_at", "&sort=-starts_at&tenant=acme"}) {
+    EXPECT_THAT(Ids("/courses?limit=9" + query), ::testing::UnorderedElementsAre("a", "b", "c")) << query;
+    EXPECT_THAT(Get("/courses?limit=1" + query).body, HasSubstr(R"("total":3,"total_is_exact":true)")) << query;
+  }
+  EXPECT_THAT(Ids("/campuses/Biel/courses"), ::testing::ElementsAre("a", "c"));
+  EXPECT_THAT(Ids("/campuses/Biel%2FBienne/courses?sort=seats"), ::testing::ElementsAre("b"));
+  EXPECT_EQ(Get("/campuses/Biel/seats").body, R"({"seats":5})");
+  EXPECT_EQ(Get("/campuses/Biel%2FBienne/seats").body, R"({"seats":2})");
+  EXPECT_EQ(Get("/campuses/Biel%2FBienne/courses/b").status, 200);
+  EXPECT_EQ(Get("/campuses/Biel/courses/Bienne%2Fb").status, 404);
+  EXPECT_EQ(Get("/campuses/Biel/courses/summary").status, 404);
+  EXPECT_THAT(Get("/campuses/Biel%2FBienne").body, HasSubstr("Biel/Bienne"));
+  EXPECT_EQ(Get("/campuses/Biel%2Fa").status, 404);
+}
+
+TEST_F(QueryTest, AKeyThatWasJoinedByHandTakesNoSlash) {
+  StartWithSeats(AppWithQuery([](const v1::CountSeats& request, const QueryRows& rows) {
+    rows.Get<v1::Course>(request.campus() + "/a").IgnoreError();
+    return absl::StatusOr<v1::CoursePage>(v1::CoursePage());
+  }));
+  EXPECT_EQ(Get("/query?campus=north").status, 200);
+  EXPECT_THAT(Get("/query?campus=north%2Feast").body, HasSubstr("bad-parameter"));
 }
 
 absl::StatusOr<v1::CoursePage> ReadCarelessly(const v1::CountSeats& request, const QueryRows& rows) {
@@ -116,6 +183,7 @@ TEST_F(QueryTest, AFailedReadFailsTheRequestEvenIfTheHandlerIgnoresIt) {
   EXPECT_EQ(Get("/query?campus=throw").status, 500);
   EXPECT_THAT(Get("/query?campus=endless").body, HasSubstr("query-too-large"));
   EXPECT_THAT(Get("/query?campus=unowned", As("other")).body, HasSubstr("has no field tenant"));
+  EXPECT_EQ(Get("/query?campus=unowned").status, 500) << "it is not the RowMessage";
   EXPECT_EQ(Get("/query", As("acme")).status, 404);
   EXPECT_EQ(Get("/query", As("other")).status, 200);
 }

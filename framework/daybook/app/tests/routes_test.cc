@@ -4,11 +4,14 @@
 #include <grpcpp/impl/client_unary_call.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 #include <gtest/gtest.h>
+#include <pthread.h>
 
+#include <array>
 #include <boost/json.hpp>
 #include <cstddef>
 #include <memory>
 #include <set>
+#include <stdexcept>
 #include <string>
 #include <thread>
 #include <utility>
@@ -20,6 +23,7 @@
 #include "daybook/app/app.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/http/testing/client.h"
+#include "daybook/projection/states.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
 #include "daybook/testing/temporary_directory.h"
@@ -38,13 +42,14 @@ using ::testing::Not;
 // One row for each parcel, under "to/id". Weighing a parcel adds a copy of its row for each gram.
 struct ByAddress {
   static constexpr std::string_view kName = "by_address.v1";
+  using RowMessage = pb::Parcel;
 
   static void On(const Recorded<pb::Sent>& recorded, ViewWriter& out) {
     pb::Parcel row;
     row.set_id(std::string(recorded.stream.key()));
     row.set_client_id(recorded.event.parcel().client_id());
     row.set_to(recorded.event.parcel().to());
-    out.Put(absl::StrCat(row.to(), "/", row.id()), row.SerializeAsString());
+    out.Put(Key(row.to(), row.id()), row);
   }
   static void On(const Recorded<pb::Weighed>& recorded, ViewWriter& out) {
     const std::string key = "Riga/" + std::string(recorded.stream.key());
@@ -52,6 +57,31 @@ struct ByAddress {
     for (std::int64_t i = 0; i < recorded.event.grams() && !row.empty(); ++i) out.Put(absl::StrCat(key, "-", i), row);
   }
   static void On(const Recorded<pb::Discarded>& /*recorded*/, ViewWriter& /*out*/) {}
+};
+
+// Only the projection's thread fails to fold a crate for "nowhere".
+struct Crate {
+  static constexpr std::string_view kCategory = "crate";
+  using State = pb::Parcel;
+  using Command = std::variant<pb::Send>;
+  using Event = std::variant<pb::Parcel>;
+
+  static Decision<Event> Decide(const State& /*state*/, const pb::Send& command, const Context& /*context*/) {
+    pb::Parcel event;
+    event.set_client_id(command.client_id());
+    event.set_to(command.to());
+    return Emit(event);
+  }
+  static void Evolve(State& state, const pb::Parcel& event) {
+    std::array<char, 16> thread = {};
+    pthread_getname_np(pthread_self(), thread.data(), thread.size());
+    if (event.to() == "nowhere" && std::string_view(thread.data()).starts_with("p:")) throw std::runtime_error("lost");
+    state = event;
+  }
+};
+
+struct Crates : projection::States<Crate> {
+  static constexpr std::string_view kName = "crates.v1";
 };
 
 class Probe final : public Extension {
@@ -76,9 +106,8 @@ class RoutesTest : public ::testing::Test {
   void SetUp() override { Start(); }
   void TearDown() override { fails_at_13 = false; }
 
-  void Start() {
+  void Start(App app = MakeParcelApp()) {
     running_.reset();
-    App app = MakeParcelApp();
     app.Project<ByAddress, ParcelAggregate>();
     app.List<ByAddress, pb::Parcel>("/to/{to}/parcels").View<ByAddress, pb::Parcel>("/to/{to}/parcels/{id}");
     app.Command<ParcelAggregate, pb::Send>(http::Method::kPut, "/to/{to}/parcels/{id}");
@@ -237,11 +266,30 @@ TEST_F(RoutesTest, ErrorsAndCountsSayNothingAboutOtherClients) {
     Store("big", id);
     Weigh(id, 13);
   }
-  ASSERT_TRUE(testing::Eventually([&] { return Get("/clients/big/parcels").Header("Missing-Changes") == "2"; }));
+  const auto missing = [&](const std::string& path, const std::string& client) {
+    return std::string(Send("GET", path, As(client, {{"Prefer", "handling=lenient"}})).Header("Missing-Changes"));
+  };
+  ASSERT_TRUE(testing::Eventually([&] { return missing("/clients/big/parcels", "*") == "2"; }));
   ASSERT_TRUE(testing::Eventually([&] { return Get("/parcels/1", "big").status == 503; }));
   EXPECT_EQ(Get("/parcels/1", "small").status, 403);
-  EXPECT_EQ(Get("/clients/small/parcels", "small").Header("Missing-Changes"), "1");
+  EXPECT_EQ(missing("/clients/small/parcels", "small"), "1");
   EXPECT_EQ(Get("/operations/0-157402e8-078d-5764-bea8-198235e56fd6", "small").status, 403);
+}
+
+TEST_F(RoutesTest, AParkedStateRefusesOnlyTheListsOfItsOldAndNewOwner) {
+  App app = MakeParcelApp();
+  app.Add<Crate>().Project<Crates, Crate>().List<Crates, pb::Parcel>("/crates");
+  Start(std::move(app));
+  for (const auto& [client, to] : {std::pair("old", "Riga"), {"new", "nowhere"}}) {
+    pb::Send send;
+    send.set_client_id(client);
+    send.set_to(to);
+    ASSERT_TRUE(engine_->executor<Crate>().ExecuteAndWait("1", send, {}).ok());
+  }
+  ASSERT_TRUE(testing::Eventually([&] { return engine_->models().ParkedEvents(Crates::kName) == 1; }));
+  for (const char* const client : {"*", "old", "new"})
+    EXPECT_THAT(Get("/crates", client).body, HasSubstr("changes-parked"));
+  EXPECT_EQ(Get("/crates", "other").status, 200);
 }
 
 TEST_F(RoutesTest, StoredKeysWithASlashBelongToTheirOwnPath) {

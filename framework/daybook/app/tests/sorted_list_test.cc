@@ -152,8 +152,13 @@ TEST_F(SortedListTest, ADeclarationThatCannotWorkIsRefused) {
   EXPECT_THAT(Refusal(SortedCourseApp().WithTotal(10'001)), HasSubstr("from 1 to 10000"));
 }
 
+struct RenamedCourses {
+  static constexpr std::string_view kName = Courses::kName;
+  using RowMessage = v1::RenamedCourse;
+};
+
 TEST_F(SortedListTest, AFieldNamedSortOrQStaysAFilter) {
-  StartWithCourses(CourseApp().List<Courses, v1::RenamedCourse>("/courses").SortedBy("sort").SearchedBy("q"));
+  StartWithCourses(CourseApp().List<RenamedCourses, v1::RenamedCourse>("/courses").SortedBy("sort").SearchedBy("q"));
   EXPECT_THAT(Ids("/courses?sort=3"), ElementsAre("a"));
   EXPECT_THAT(Ids("/courses?q=emil"), IsEmpty());
   EXPECT_THAT(Ids("/courses?sort_=sort&q_=emil"), ElementsAre("b", "a"));

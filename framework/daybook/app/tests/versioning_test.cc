@@ -265,10 +265,18 @@ TEST_F(VersioningTest, SwappedNumbersAreRefusedUntilEachIsAccepted) {
   EXPECT_EQ(Open(swapped), "");
 }
 
-TEST_F(VersioningTest, ARollbackIsRefusedOnlyOnceANewTypeIsStored) {
+constexpr char kRenamedEmail[] = "versioning_test.v1.ContactChanged.email";
+
+TEST_F(VersioningTest, ARenamedFieldIsRefusedUntilItIsAccepted) {
+  EXPECT_THAT(Open(AppReadingAs<pb::Renamed>()), HasSubstr("email is renamed to address"));
+  EXPECT_EQ(Open(AppReadingAs<pb::Renamed>(), {kRenamedEmail}), "");
   EXPECT_EQ(Open(AppReadingAs<pb::Renamed>()), "");
+}
+
+TEST_F(VersioningTest, ARollbackIsRefusedOnlyOnceANewTypeIsStored) {
+  EXPECT_EQ(Open(AppReadingAs<pb::Renamed>(), {kRenamedEmail}), "");
   EXPECT_EQ(Open(AppOf<OldContact>()), "");
-  ASSERT_EQ(Open(AppReadingAs<pb::Renamed>()), "");
+  ASSERT_EQ(Open(AppReadingAs<pb::Renamed>(), {kRenamedEmail}), "");
   ASSERT_TRUE(engine_->executor<ContactWith<pb::Renamed>>().ExecuteAndWait("a", pb::Change(), {}).ok());
   EXPECT_THAT(Open(AppOf<OldContact>()), HasSubstr("versioning_test.v1.Renamed can no longer be read"));
   EXPECT_THAT(Open(AppOf<ContactWith<pb::Renamed>>()), HasSubstr("ContactChanged can no longer be read"));
@@ -282,7 +290,7 @@ TEST_F(VersioningTest, ANumberThatAnEarlierReleaseRemovedCannotBeReused) {
 TEST_F(VersioningTest, CompatibleChangesDoNotReadTheLog) {
   const auto unread = [](Position) -> std::unique_ptr<store::EventCursor> { throw std::logic_error("it was read"); };
   const internal::SchemaCheck check = {.data_dir = data_, .logs = {{Position(4), unread}}};
-  for (const App& app : {AppOf<OldContact>(), AppReadingAs<pb::Renamed>(), AppOf<Contact>(Splitting())}) {
+  for (const App& app : {AppOf<OldContact>(), AppOf<Contact>(Splitting())}) {
     EXPECT_EQ(internal::CheckSchemas(app.aggregates(), check), absl::OkStatus());
   }
 }
@@ -298,16 +306,22 @@ TEST_F(VersioningTest, TheFileOfAnEarlierReleaseIsCompared) {
   EXPECT_EQ(codec::internal::ReadStoredSchemas(schemas_)->versions_size(), 2);
 }
 
-TEST_F(VersioningTest, ADamagedFileIsReplaced) {
+TEST_F(VersioningTest, ADamagedFileIsReplacedOnlyOnRequest) {
   std::ofstream(schemas_) << "damaged";
-  EXPECT_EQ(Open(AppOf<OldContact>()), "");
+  EXPECT_THAT(Open(AppOf<OldContact>()), HasSubstr("Restore it from a backup"));
+  EXPECT_EQ(Open(AppOf<OldContact>(), {"unchecked"}), "");
   EXPECT_THAT(Open(AppReadingAs<pb::Swapped>()), HasSubstr("email is renumbered"));
 }
 
 template <class Row>
+struct JournalOf : Journal {
+  using RowMessage = Row;
+};
+
+template <class Row>
 App AppServing() {
   App app = AppOf<OldContact>();
-  app.Project<Journal, OldContact>().View<Journal, Row>("/rows/{id}");
+  app.Project<Journal, OldContact>().View<JournalOf<Row>, Row>("/rows/{id}");
   return app;
 }
 
@@ -522,7 +536,7 @@ TEST_F(VersioningTest, TheCommandShowsTodaysTypes) {
 }
 
 TEST_F(VersioningTest, TheCommandAppliesRenamesWithoutTheService) {
-  ASSERT_EQ(Open(AppReadingAs<pb::Renamed>()), "");
+  ASSERT_EQ(Open(AppReadingAs<pb::Renamed>(), {kRenamedEmail}), "");
   engine_.reset();
   EXPECT_THAT(Events({"--type=Renamed"}), HasSubstr(R"(#3  versioning_test.v1.Renamed  {"address":"b@x"})"));
 }

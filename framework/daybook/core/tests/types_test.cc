@@ -1,5 +1,10 @@
 #include <gtest/gtest.h>
 
+#include <set>
+#include <string>
+#include <vector>
+
+#include "daybook/core/key.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/timestamp.h"
@@ -11,6 +16,25 @@ namespace {
 TEST(StrongNumberTest, NextIsTheFollowingNumber) { EXPECT_EQ(Revision(7).Next(), Revision(8)); }
 
 TEST(StrongNumberTest, DefaultIsZeroAndLessThanTheFirst) { EXPECT_LT(Position(), Position(1)); }
+
+TEST(KeyTest, OrdinaryPartsKeepTheirBytes) {
+  EXPECT_EQ(Key("acme", std::string("50% Zürich"), -7).text(), "acme/50% Zürich/-7");
+  EXPECT_EQ(KeyPrefix("acme"), "acme/");
+}
+
+TEST(KeyTest, DifferentPartsNeverShareAKeyOrAPrefix) {
+  const std::vector<std::string> parts = {
+      "", "a", "/", "a/", "/a", "a/a", Key("/"), Key(Key("/").text()), {'\0'}, Key(std::string{'\0'})};
+  std::set<std::string> keys;
+  for (const std::string& first : parts) {
+    EXPECT_TRUE(keys.insert(Key(first)).second);
+    EXPECT_FALSE(Key(first).text().starts_with('\0'));
+    for (const std::string& second : parts) {
+      EXPECT_TRUE(keys.insert(Key(first, second)).second);
+      EXPECT_EQ(Key(first, "x").text().starts_with(KeyPrefix(second)), first == second);
+    }
+  }
+}
 
 TEST(UuidTest, TextRoundTripsAndIsLowerCase) {
   const auto id = Uuid::Parse("157402E8-078D-5764-BEA8-198235E56FD6");

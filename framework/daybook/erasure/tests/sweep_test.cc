@@ -326,7 +326,7 @@ struct Mailing {
 
   static void React(State& state, const Recorded<pb::Admitted>& recorded, Reaction& out) {
     state.set_name(recorded.event.name());
-    out.Call("post", state);
+    out.Call("post", state, "letter");
   }
   static void React(State& state, const Recorded<pb::Forgotten>& /*recorded*/, Reaction& /*out*/) { state.Clear(); }
   static void React(State& /*state*/, const auto& /*other*/, Reaction& /*out*/) {}
@@ -377,7 +377,9 @@ TEST_F(ProcessErasureTest, APendingCallWithAnErasedValueFailsInsteadOfBeingMade)
 
 struct StubbornMailing : DeafMailing {
   using Mailing::React;
-  static void React(State& state, const CallAnswered& /*answered*/, Reaction& out) { out.Call("post", state); }
+  static void React(State& state, const CallAnswered& /*answered*/, Reaction& out) {
+    out.Call("post", state, "letter");
+  }
 };
 
 TEST_F(ProcessErasureTest, AnInstanceThatMissesTheErasingEventCannotSendTheValueAgain) {

@@ -76,7 +76,7 @@ void AddCalls(const ProcessState& process, const Effects& effects, const Cause& 
     call.set_to(to);
     call.set_type(question->type);
     call.set_payload(question->payload);
-    if (!question->key.empty()) call.set_key(DeriveCallKey(process, *question, cause, context));
+    call.set_key(DeriveCallKey(process, *question, cause, context));
   }
 }
 

@@ -61,7 +61,7 @@ struct Worth {
   static void React(State&, const Recorded<pb::Deposited>& r, Reaction& out) {
     if (r.event.note() == "ask") return Ask(out);
     if (r.event.note() == "other step") return Ask(out, "other");
-    if (r.event.note() == "no key") return Ask(out, "");
+    if (r.event.note() == "empty key") return Ask(out, "");
     out.End();
   }
   static void React(State& state, const CallAnswered& answered, Reaction& out) {
@@ -519,8 +519,10 @@ TEST_F(CallTest, OtherStepsProcessesAndStartsHaveOtherKeys) {
   calls("ada", Deposit(0, "other step"));
   bank.Do("ada", Deposit(0, "end"));
   calls("ada", Deposit(0, "ask"));  // begins again
-  calls("ada", Deposit(0, "no key"));
-  EXPECT_EQ(bureau_.key(4), bureau_.id(4));
+  calls("ada", Deposit(0, "empty key"));
+  bank.Do("ada", Deposit(0, "empty key"));
+  ASSERT_TRUE(Eventually([&] { return bureau_.asked() > 5; }));
+  EXPECT_EQ(bureau_.key(5), bureau_.key(4)) << "an empty key names a step too";
 }
 
 // Whatever is durable when it dies, the answer is taken, and only one.

@@ -108,7 +108,7 @@ struct Patient {
   static Route RouteOf(const Recorded<pb::Deposited>& r) { return Route::Continue(r.stream.key()); }
 
   static void React(State&, const Recorded<pb::Opened>&, Reaction& out) {
-    out.Call("bureau", StringValue());
+    out.Call("bureau", StringValue(), "ask");
     out.SetDeadline("check-up", std::chrono::hours(1));
   }
   static void React(State& state, const Recorded<pb::Deposited>& r, Reaction& out) {

@@ -54,7 +54,7 @@ struct Echo {
     state.set_owner(note);
     if (note == "cycle") return out.Send(r.stream, Deposit(1, r.revision.value() < 200 ? "cycle" : "echo"));
     if (note == "send a failure") return out.Send(r.stream, Deposit(1, "throw in evolve"));
-    if (note == "call") out.Call("bureau", StringValue());
+    if (note == "call") out.Call("bureau", StringValue(), "ask");
     out.SetDeadline("no outcome", std::chrono::minutes(1));
     out.Send(r.stream, Deposit(1, "echo"));
     out.Send(r.stream, runtime::Withdraw(std::int64_t{1} << 40U));

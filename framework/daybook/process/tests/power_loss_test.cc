@@ -42,7 +42,7 @@ struct Gift {
 
   static Route RouteOf(const Recorded<pb::Opened>& r) { return Route::Start(r.stream.key()); }
 
-  static void React(State&, const Recorded<pb::Opened>&, Reaction& out) { out.Call("bureau", StringValue()); }
+  static void React(State&, const Recorded<pb::Opened>&, Reaction& out) { out.Call("bureau", StringValue(), "ask"); }
   static void React(State& state, const CallAnswered& answered, Reaction& out) {
     state.set_balance(state.balance() + 100);
     out.Send(StreamId("account", out.process_key()), runtime::Deposit(answered.As<Int64Value>()->value()));

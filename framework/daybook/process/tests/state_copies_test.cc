@@ -38,7 +38,7 @@ struct DepositAlert {
     return Route::StartOrContinue(recorded.stream.key());
   }
   static void React(State& /*state*/, const Recorded<pb::Deposited>& /*recorded*/, Reaction& out) {
-    out.Call("owner", google::protobuf::StringValue());
+    out.Call("owner", google::protobuf::StringValue(), "ask");
   }
   static void React(State& /*state*/, const DeadlineReached& /*deadline*/, Reaction& /*out*/) {}
   static void React(State& /*state*/, const CommandRefused& /*refused*/, Reaction& /*out*/) {}

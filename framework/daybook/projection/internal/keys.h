@@ -33,6 +33,7 @@ inline constexpr std::string_view kFoldsKey{"\0F", 2};
 inline constexpr std::string_view kGenerationKey{"\0G", 2};
 inline constexpr std::string_view kRebuildKey{"\0R", 2};
 inline constexpr std::string_view kRoleKey{"\0T", 2};
+inline constexpr std::string_view kRowTypesKey{"\0Y", 2};
 
 // The table that says which version of a read model is served.
 inline constexpr std::string_view kVersionsTable = "served_versions";

@@ -21,6 +21,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/event_codec.h"
+#include "daybook/codec/internal/row_writer.h"
 #include "daybook/core/projection.h"
 #include "daybook/core/recorded.h"
 #include "daybook/core/stream_id.h"
@@ -107,9 +108,6 @@ class ProjectionBody {
 
   // Whether its rows take the place of the folded states.
   virtual bool has_states_in_rows() const { return false; }
-
-  // Whether it gets states only because its On accepts anything.
-  virtual bool has_only_catch_all() const { return false; }
 
   // Returns a body of the same projection that has applied nothing. From any thread.
   virtual std::unique_ptr<ProjectionBody> NewLikeThis() const = 0;
@@ -200,7 +198,8 @@ class RecordedBody final : public ProjectionBody {
     const Uuid stored_id = metadata_.event_id;
     return arm.reader.Read(event, [&]<class E>(const E& e, std::uint32_t part) {
       if (part > 0) metadata_.event_id = codec::internal::PartIdOf(stored_id, part);
-      P::On(Recorded<E>{e, stream, event.revision, event.position, partition, metadata_, partitions_}, out);
+      codec::internal::RowWriter rows(out, codec::internal::RowTypesOf<P>(), stream, e);
+      P::On(Recorded<E>{e, stream, event.revision, event.position, partition, metadata_, partitions_}, rows.out());
     });
   }
 
@@ -254,6 +253,9 @@ class FoldingBody final : public ProjectionBody {
  public:
   explicit FoldingBody(codec::EventCodec<typename As::Event>... codecs)
       : arms_(Arm<As>{Reader<As>(std::move(codecs)), {}}...) {
+    static_assert(
+        !kRowsAreStates || !requires { std::variant_size<typename P::RowMessage>::value; },
+        "the rows of States have one type, so its RowMessage cannot be a variant");
     if constexpr (kRowsAreStates) (table_.ReadStatesFromRows(&RowToState<typename As::State>), ...);
   }
 
@@ -263,7 +265,6 @@ class FoldingBody final : public ProjectionBody {
     return std::apply([&](const auto&... arm) { return (arm.reader.Knows(type) || ...); }, arms_);
   }
   bool has_states_in_rows() const override { return kRowsAreStates; }
-  bool has_only_catch_all() const override { return !(NamesState<P, As> || ...); }
   std::unique_ptr<ProjectionBody> NewLikeThis() const override {
     return std::apply(
         [](const auto&... arm) {
@@ -346,7 +347,9 @@ class FoldingBody final : public ProjectionBody {
       if (state.ByteSizeLong() > kValueBytesMax / 2) StageDeferredRow<A>(*entry, out);
       return absl::OkStatus();
     }
-    P::On(Folded<State>{state, entry->stream, event.revision, event.position, partition, metadata_, entry->memo}, out);
+    codec::internal::RowWriter rows(out, codec::internal::RowTypesOf<P>(), entry->stream, state);
+    P::On(Folded<State>{state, entry->stream, event.revision, event.position, partition, metadata_, entry->memo},
+          rows.out());
     if constexpr (requires { P::Trim(state); }) P::Trim(state);
     return absl::OkStatus();
   }
@@ -376,6 +379,9 @@ std::unique_ptr<ProjectionBody> MakeBody(codec::EventCodec<typename As::Event>..
   if constexpr (FoldingProjectionOf<P, As...>) {
     static_assert(!(NamesOnlyEvents<P, As> || ...),
                   "a projection takes either Folded<State> or Recorded<E>: this one would never get its events");
+    static_assert((NamesState<P, As> || ...) || (NamesEvent<P, As> || ...),
+                  "a projection whose only On takes anything does not say whether it gets events or states. Declare "
+                  "its parameter as const Recorded<E>& or const Folded<State>&");
     return std::make_unique<FoldingBody<P, As...>>(std::move(codecs)...);
   } else if constexpr ((MeansToFold<P, As> || ...) && !(HandlesEvents<P, typename As::Event>::value && ...)) {
     static_assert(sizeof(P) == 0,

@@ -40,7 +40,7 @@ struct Clerk {
     state.set_value(state.value() + 1);
     if (r.event.value() == "impure") out.Send(r.stream, Make<Int64Value>(++g_reactions));
     if (r.event.value() == "stop waiting") return out.CancelDeadline("answer");
-    if (r.event.value() == "ask") return out.Call("expert", r.event);
+    if (r.event.value() == "ask") return out.Call("expert", r.event, "ask");
     out.SetDeadline("answer", std::chrono::minutes(1));
   }
   static void React(State& state, const DeadlineReached&, Reaction& out) {
@@ -66,7 +66,7 @@ struct Deaf {
   static Route RouteOf(const Recorded<BoolValue>& r) { return Route::StartOrContinue(r.stream.key()); }
   static void React(State& state, const Recorded<BoolValue>& r, Reaction& out) {
     state.set_value(state.value() + 1);
-    if (r.event.value()) out.Call("expert", r.event);
+    if (r.event.value()) out.Call("expert", r.event, "ask");
   }
   static void React(State&, const DeadlineReached&, Reaction&) {}
   static void React(State&, const CommandRefused&, Reaction&) {}

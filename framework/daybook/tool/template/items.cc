@@ -10,7 +10,7 @@ void Items::On(const daybook::projection::Folded<v1::ItemState>& item, daybook::
   view.set_name(item.state.name());
   view.set_status(item.state.status());
   view.set_version(item.revision.value());
-  out.Put(item.stream.key(), view.SerializeAsString());
+  out.Put(item.stream.key(), view);
 }
 
 }  // namespace my_service

@@ -49,7 +49,7 @@ struct Welcome {
   }
   static void React(State& state, const Recorded<daybook_test::v1::Admitted>& admitted, Reaction& out) {
     state.set_name(admitted.event.name());
-    out.Call("post", state);
+    out.Call("post", state, "letter");
   }
   static void React(State& /*state*/, const auto& /*other*/, Reaction& out) { out.End(); }
 };

@@ -196,6 +196,7 @@ TEST_F(QueryServiceTest, ARouteThatIsDeclaredTwicePreventsTheStart) {
 template <int kCopies>
 struct CopiedParcels {
   static constexpr std::string_view kName = "copied.v1";
+  using RowMessage = pb::Parcel;
 
   static void On(const Recorded<pb::Sent>& recorded, ViewWriter& out) {
     pb::Parcel row;

@@ -87,10 +87,9 @@ struct ProjectTotals {
   }
 
   static void Add(const std::string& project, std::int64_t minutes, ViewWriter& out) {
-    v1::ProjectTotal total;
-    if (!total.ParseFromString(out.Get(project).value_or(""))) return out.Fail("the total is unreadable");
+    v1::ProjectTotal total = out.Get<v1::ProjectTotal>(project).value_or(v1::ProjectTotal());
     total.set_minutes(total.minutes() + minutes);
-    out.Put(project, total.SerializeAsString());
+    out.Put(project, total);
   }
 };
 // [totals]

@@ -1,22 +1,16 @@
-// expect: none of these aggregates emits an event of the process manager's Input
+// expect: the process manager would never receive this Input
 #include "daybook/app/internal/declaration_checks.h"
 #include "door.h"
 
-struct Rung {
-  static const Rung* descriptor();
-  std::string full_name() const;
-};
+struct Rung {};
 struct Bell {
   using Event = std::variant<Rung>;
 };
-struct Porter {
-  static constexpr std::string_view kCategory = "porter";
-};
 
-void Declare(const std::variant<Rung>* inputs, std::vector<std::string>& warnings) {
+void Declare(const std::variant<Opened, Rung>* inputs) {
 #ifdef FIXED
-  daybook::app::internal::CheckProcessInputs<Porter, DoorTypes, Bell>(inputs, warnings);
+  daybook::app::internal::CheckProcessInputs<DoorTypes, Bell>(inputs);
 #else
-  daybook::app::internal::CheckProcessInputs<Porter, DoorTypes>(inputs, warnings);
+  daybook::app::internal::CheckProcessInputs<DoorTypes>(inputs);
 #endif
 }

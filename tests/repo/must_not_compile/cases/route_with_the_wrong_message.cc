@@ -6,10 +6,10 @@ struct Doors {
   using RowMessage = std::variant<Opened, Closed>;
 };
 
-void Declare(std::vector<std::string>& warnings) {
+void Declare() {
 #ifdef FIXED
-  daybook::app::internal::CheckRowMessage<Doors, Closed>("/doors", warnings);
+  daybook::app::internal::CheckRowMessage<Doors, Closed>();
 #else
-  daybook::app::internal::CheckRowMessage<Doors, Painted>("/doors", warnings);
+  daybook::app::internal::CheckRowMessage<Doors, Painted>();
 #endif
 }

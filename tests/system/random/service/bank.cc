@@ -62,12 +62,12 @@ struct Books {
 
   template <class Event>
   static void Apply(const Recorded<Event>& recorded, daybook::ViewWriter& out) {
-    v1::WalletState row;
-    row.ParseFromString(out.Get(recorded.stream.key()).value_or(""));
+    const daybook::Key key(recorded.stream.key());
+    v1::WalletState row = out.Get<v1::WalletState>(key).value_or(v1::WalletState());
     W::Evolve(row, recorded.event);
     row.set_id(std::string(recorded.stream.key()));
     row.set_version(recorded.revision.value());
-    out.Put(row.id(), row.SerializeAsString());
+    out.Put(key, row);
   }
   static void On(const Recorded<v1::Opened>& recorded, daybook::ViewWriter& out) { Apply(recorded, out); }
   static void On(const Recorded<v1::Unsubscribed>& recorded, daybook::ViewWriter& out) { Apply(recorded, out); }

@@ -55,9 +55,7 @@ void AddExposuresOfQuery(const ServiceParts& parts, const QueryPart& query, Expo
   if (query.is_unprotected || !IsModelProtected(parts, query.model)) return;
   const RowRules rows = RowRulesOf(parts, query);
   const auto has_rule = [&](const Message* type) { return rows.contains(type->GetDescriptor()); };
-  // Without a RowMessage, only a request shows which types the handler reads.
-  const bool rows_decide =
-      query.read && !rows.empty() && (query.rows.empty() || std::ranges::any_of(query.rows, has_rule));
+  const bool rows_decide = std::ranges::any_of(query.rows, has_rule);
   if (!rows_decide && RequirementsOf(parts, query).empty()) found.push_back(WithoutRule("GET " + query.path));
 }
 

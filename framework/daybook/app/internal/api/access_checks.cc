@@ -10,7 +10,6 @@
 #include "daybook/app/internal/startup/erasure_rule.h"
 #include "daybook/app/ports.h"
 #include "daybook/app/ticks.h"
-#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app::internal {
@@ -45,32 +44,32 @@ absl::Status CheckOwnerFields(const ServiceParts& parts) {
   return absl::OkStatus();
 }
 
+bool HasOwner(const ServiceParts& parts, const Message& type) {
+  return OwnerFieldOf(*type.GetDescriptor(), parts.OwnerField()) != nullptr;
+}
+
 absl::Status CheckAuthenticated(const ServiceParts& parts, const EdgeSettings& edges) {
   if (edges.open_access)
     return absl::InvalidArgumentError(
         "--open_access contradicts authentication. Remove --open_access to restrict callers");
   if (!edges.admission.read_clients_header.empty() || !edges.admission.roles_header.empty()) {
-    Log(LogLevel::kWarning,
-        "the service authenticates its callers, so it ignores the headers for clients and roles. Remove those "
-        "settings. To keep some callers read-only, set --oidc_write_clients_claim");
+    return absl::InvalidArgumentError(
+        "the service authenticates its callers, so the headers for clients and roles would restrict nobody. Remove "
+        "--read_clients_header, --write_clients_header and --roles_header, and put those rights into the tokens. To "
+        "keep some callers read-only, set --oidc_write_clients_claim");
   }
   const bool grants_all = edges.admission.authentication->grants_all_clients;
   if (grants_all && !parts.owner_field.empty()) {
     return absl::InvalidArgumentError(
         "this service declares an owner, but every caller would get all clients. Set --oidc_clients_claim");
   }
-  const auto has_owner = [&](const AggregatePart& one) {
-    return OwnerFieldOf(*one.fold.empty->GetDescriptor(), parts.OwnerField()) != nullptr;
-  };
-  if (grants_all && std::ranges::any_of(parts.aggregates, has_owner)) {
-    Log(LogLevel::kWarning,
-        "the aggregates have a client_id, but every caller may access all clients. To separate tenants, set "
-        "--oidc_clients_claim");
-  }
-  if (!grants_all && parts.shared_categories.empty() && std::ranges::none_of(parts.aggregates, has_owner)) {
-    Log(LogLevel::kWarning,
-        "no aggregate has an owner field, so only callers with all clients can use the data. If the service has no "
-        "tenants, set --oidc_clients_claim=none");
+  for (const AggregatePart& aggregate : parts.aggregates) {
+    if (!grants_all || !HasOwner(parts, *aggregate.fold.empty)) continue;
+    if (std::ranges::count(parts.shared_categories, aggregate.category) > 0) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the aggregate ", aggregate.category,
+        " has a client_id, but every caller would get all clients. To separate tenants, name a claim in "
+        "--oidc_clients_claim. If every caller may access all clients, confirm that with --oidc_allowed_clients=*"));
   }
   return absl::OkStatus();
 }
@@ -96,6 +95,26 @@ absl::Status CheckAccess(const ServiceParts& parts, const EdgeSettings& edges) {
   return absl::InvalidArgumentError(
       absl::StrCat("this service declares access rules, but does not know where callers' rights come from. Set ",
                    missing, parts.authentication ? ", or turn authentication on, as with --oidc_issuer" : ""));
+}
+
+absl::Status CheckHasTenants(const ServiceParts& parts, const std::vector<std::shared_ptr<Extension>>& extensions,
+                             const EdgeSettings& edges) {
+  const bool assumes_tenants = edges.admission.authentication && edges.admission.authentication->assumes_tenants;
+  if (!assumes_tenants || !parts.DeclaresRoutes() || !parts.shared_categories.empty()) return absl::OkStatus();
+  const auto has_owned_state = [&](const AggregatePart& one) { return HasOwner(parts, *one.fold.empty); };
+  const auto has_owned_rows = [&](const ViewPart& view) { return HasOwner(parts, *view.type); };
+  // Handwritten routes can use a caller's clients in ways that the app does not know.
+  const auto has_own_api = [](const std::shared_ptr<Extension>& one) {
+    return dynamic_cast<ServesLog*>(one.get()) == nullptr && one->OpenApiPaths() != "{}";
+  };
+  if (std::ranges::any_of(parts.aggregates, has_owned_state) || std::ranges::any_of(parts.views, has_owned_rows) ||
+      std::ranges::any_of(extensions, has_own_api)) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      "no aggregate has an owner field, so only tokens with all clients could use the data. If that is intended, "
+      "confirm it with --oidc_allowed_clients=*. If the service has no tenants and every valid token may use it, set "
+      "--oidc_clients_claim=none");
 }
 
 absl::Status CheckPorts(const ServiceParts& parts, const std::vector<std::shared_ptr<Extension>>& extensions,

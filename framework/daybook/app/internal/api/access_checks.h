@@ -15,6 +15,10 @@ namespace daybook::app::internal {
 // kInvalidArgument: a type lacks the owner field, or the settings do not say where callers' rights come from.
 absl::Status CheckAccess(const ServiceParts& parts, const EdgeSettings& edges);
 
+// kInvalidArgument: the authentication assumes tenants by default, but the service has none.
+absl::Status CheckHasTenants(const ServiceParts& parts, const std::vector<std::shared_ptr<Extension>>& extensions,
+                             const EdgeSettings& edges);
+
 // Calls CheckApiPorts with the advice that fits the service. `edges` must have its enabled authentication.
 absl::Status CheckPorts(const ServiceParts& parts, const std::vector<std::shared_ptr<Extension>>& extensions,
                         const EdgeSettings& edges);

@@ -9,6 +9,7 @@
 #include "daybook/app/internal/access/policy.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/core/key.h"
 
 namespace daybook::app::internal {
 
@@ -136,10 +137,12 @@ std::string CommandRoute::AmbiguousVariable(const VariableValue& value) const {
 RowKey ViewRoute::KeyOf(const VariableValue& value) const {
   RowKey key;
   for (const std::string& variable : path.variables()) {
-    if (!key.text.empty()) key.text.push_back('/');
-    key.text += key.parts.emplace_back(variable, value(variable)).second;
+    daybook::internal::AppendKeyPart(key.parts.emplace_back(variable, value(variable)).second, key.text);
+    key.text.push_back('/');
   }
-  if (part->kind == ViewPart::Kind::kList && !key.text.empty()) key.text.push_back('/');
+  if (part->kind == ViewPart::Kind::kList || key.parts.empty()) return key;
+  key.text.pop_back();
+  if (key.parts.size() == 1) key.text = key.parts.front().second;  // it may be an aggregate's key
   return key;
 }
 

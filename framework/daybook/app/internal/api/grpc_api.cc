@@ -23,7 +23,6 @@
 #include "daybook/app/internal/lists/list_pages.h"
 #include "daybook/app/message_json.h"
 #include "daybook/app/read_model_status.h"
-#include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 
@@ -268,7 +267,8 @@ Handle FindRoute(const SharedApi& api, const pb::MethodDescriptor& method) {
 
 }  // namespace
 
-std::vector<std::unique_ptr<rpc::NamedMethods>> MakeServices(const SharedApi& api) {
+std::vector<std::unique_ptr<rpc::NamedMethods>> MakeServices(const SharedApi& api,
+                                                             std::vector<const pb::MethodDescriptor*>& unserved) {
   std::vector<const pb::FileDescriptor*> files;
   const auto note = [&](const Message& type) {
     const pb::FileDescriptor* const file = type.GetDescriptor()->file();
@@ -291,8 +291,7 @@ std::vector<std::unique_ptr<rpc::NamedMethods>> MakeServices(const SharedApi& ap
         if (Handle handle = FindRoute(api, *service.method(m))) {
           methods.push_back({std::string(service.method(m)->name()), std::move(handle)});
         } else {
-          Log(LogLevel::kWarning, "this gRPC method is not served: no route has its request and response types",
-              {{"method", std::string(service.method(m)->full_name())}});
+          unserved.push_back(service.method(m));
         }
       }
       services.push_back(std::make_unique<rpc::NamedMethods>(std::string(service.full_name()), std::move(methods)));

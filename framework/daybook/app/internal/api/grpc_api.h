@@ -14,8 +14,9 @@ namespace daybook::app::internal {
 //   - whose view's message it gives, and whose path's variables are fields of what it takes;
 //   - whose list it gives: a message with `items` and `next_cursor`, and optionally `total` and `total_is_exact`.
 // Next to them are daybook.v1.Operations, for many commands in one call, and daybook.v1.Histories.
-// What belongs to none is logged and answers UNIMPLEMENTED. Headers are metadata under the same names.
-std::vector<std::unique_ptr<rpc::NamedMethods>> MakeServices(const std::shared_ptr<const Api>& api);
+// Adds the other methods to `unserved`. Headers are metadata under the same names.
+std::vector<std::unique_ptr<rpc::NamedMethods>> MakeServices(
+    const std::shared_ptr<const Api>& api, std::vector<const google::protobuf::MethodDescriptor*>& unserved);
 
 }  // namespace daybook::app::internal
 

@@ -9,6 +9,7 @@
 #include "daybook/app/internal/access/condition.h"
 #include "daybook/app/internal/api/grpc_command.h"
 #include "daybook/app/internal/api/query_rows.h"
+#include "daybook/app/internal/api/reads.h"
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -41,7 +42,11 @@ class QueryCall : public std::enable_shared_from_this<QueryCall> {
     const ModelGates& gates = EngineCore::Of(api.engine).gates();
     const bool has_some_rows = part.read && gates.MayServeRows(whole) && gates.HasStates(part.model);
     if (!whole.ok() && !has_some_rows) return Respond(whole);
-    missing_changes_ = api.pipeline.MissingChanges(part.model, condition_.caller());
+    const Caller& caller = condition_.caller();
+    const auto admits = [&](const Message& state) { return !part.read || condition_.Admits(state); };
+    if (const absl::Status parked = CheckNoneParked(api, part.model, caller, admits); !parked.ok())
+      return Respond(parked);
+    missing_changes_ = api.pipeline.MissingChanges(part.model, caller).value_or(0);
     try {
       if (part.read) return Respond(ReadRows(api, route, whole));
       part.start(*request_, condition_.caller(),
@@ -63,7 +68,7 @@ class QueryCall : public std::enable_shared_from_this<QueryCall> {
  private:
   QueryPart::Result ReadRows(const Api& api, const QueryRoute& route, const absl::Status& whole) {
     DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, api.engine.models().Model(route.part->model));
-    const CallerRows rows(model, route, condition_, EngineCore::Of(api.engine).gates(), whole);
+    const CallerRows rows(model, route, *request_, condition_, EngineCore::Of(api.engine).gates(), whole);
     QueryPart::Result result = route.part->read(*request_, rows);
     DAYBOOK_RETURN_IF_ERROR(rows.status());
     return result;

@@ -7,6 +7,7 @@
 #include "daybook/app/internal/api/stored_rows.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/codec/internal/row_writer.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -27,8 +28,22 @@ absl::Status CallerRows::ScanInto(std::string_view begin, std::string_view end, 
   return status_;
 }
 
-absl::StatusOr<bool> CallerRows::ReadOne(std::string_view key, Message& row) const {
+absl::Status CallerRows::CheckRead(std::string_view key, const Message& row) const {
   DAYBOOK_RETURN_IF_ERROR(condition_.CheckRowType(row));
+  if (std::ranges::count(route_.part->rows, row.GetDescriptor(), &Message::GetDescriptor) == 0) {
+    return absl::InternalError(absl::StrCat("the handler of the query ", route_.part->path, " reads a ",
+                                            row.GetTypeName(), ", which is not the RowMessage of ",
+                                            route_.part->model));
+  }
+  if (!codec::internal::JoinsUnescapedText(key, request_)) return absl::OkStatus();
+  return WithReason(
+      absl::InvalidArgumentError("A parameter has a /, which this query does not escape in its keys. Omit "
+                                 "it, or have the query's author use daybook::Key and KeyPrefix."),
+      "BAD_PARAMETER");
+}
+
+absl::StatusOr<bool> CallerRows::ReadOne(std::string_view key, Message& row) const {
+  DAYBOOK_RETURN_IF_ERROR(CheckRead(key, row));
   if (key.empty() || key.starts_with('\0')) return false;  // the framework's own
   if (!whole_.ok()) {
     const auto partition = gates_.PartitionOf(route_.part->model, key);
@@ -42,7 +57,7 @@ absl::StatusOr<bool> CallerRows::ReadOne(std::string_view key, Message& row) con
 }
 
 absl::Status CallerRows::ReadRange(std::string_view begin, std::string_view end, Message& row, Visit visit) const {
-  DAYBOOK_RETURN_IF_ERROR(condition_.CheckRowType(row));
+  DAYBOOK_RETURN_IF_ERROR(CheckRead(begin, row));
   DAYBOOK_RETURN_IF_ERROR(whole_);
   begin = std::max<std::string_view>(begin, "\1");
   if (!end.empty() && begin >= end) return absl::OkStatus();
@@ -64,7 +79,9 @@ absl::Status CallerRows::Count(std::string_view bytes) const {
 }
 
 absl::StatusOr<bool> CallerRows::Load(std::string_view bytes, Message& row) const {
-  if (!row.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return UnreadableRow(route_.part->model, row);
+  const std::optional<std::string_view> own = codec::internal::RowBytesAs(row, bytes);
+  if (!own) return false;
+  if (!row.ParseFromArray(own->data(), static_cast<int>(own->size()))) return UnreadableRow(route_.part->model, row);
   return condition_.Admits(row);
 }
 

@@ -3,12 +3,15 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/api/grpc_command.h"
 #include "daybook/base/status.h"
+#include "daybook/codec/internal/row_writer.h"
 
 namespace daybook::app::internal {
 
 absl::Status UnreadableRow(const std::string& model, const Message& type) {
   return absl::DataLossError(absl::StrCat("a row of the read model ", model, " is not a ", type.GetTypeName()));
 }
+
+bool IsOfOtherType(const Message& type, std::string_view bytes) { return !codec::internal::RowBytesAs(type, bytes); }
 
 absl::StatusOr<std::unique_ptr<Message>> ParseRow(const ViewPart& view, std::string_view bytes) {
   std::unique_ptr<Message> row(view.type->New());
@@ -17,7 +20,8 @@ absl::StatusOr<std::unique_ptr<Message>> ParseRow(const ViewPart& view, std::str
 }
 
 absl::Status ParseRowInto(const ViewPart& view, std::string_view bytes, Message& row) {
-  if (row.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return absl::OkStatus();
+  const std::optional<std::string_view> own = codec::internal::RowBytesAs(row, bytes);
+  if (own && row.ParseFromArray(own->data(), static_cast<int>(own->size()))) return absl::OkStatus();
   return UnreadableRow(view.model, *view.type);
 }
 

@@ -64,6 +64,9 @@ absl::StatusOr<ListFields> ListFields::Of(const ServiceParts& parts, const ViewP
   DAYBOOK_ASSIGN_OR_RETURN(list.indexed, ResolveFields(view, view.indexed, kIndexedUse));
   DAYBOOK_ASSIGN_OR_RETURN(list.orders, ResolveOrders(view));
   DAYBOOK_ASSIGN_OR_RETURN(list.searched, ResolveFields(view, view.searched, kSearchedUse));
+  list.has_other_types = std::ranges::any_of(parts.models, [&](const ModelPart& model) {
+    return model.rows.size() > 1 && parts.FirstVersionOf(model.name) == parts.FirstVersionOf(view.model);
+  });
   if (view.kind != ViewPart::Kind::kList) return list;
   if (view.total_max && (*view.total_max == 0 || *view.total_max > kTotalMax)) {
     return absl::InvalidArgumentError(absl::StrCat("the list ", view.path, " cannot count up to ", *view.total_max,

@@ -35,6 +35,7 @@ struct ListFields {
   Fields indexed = {};                     // includes `owner`
   std::vector<SortOrder> orders = {};      // each is followed by its reverse
   Fields searched = {};
+  bool has_other_types = false;  // its read model also has rows of other types
 };
 
 }  // namespace daybook::app::internal

@@ -16,6 +16,7 @@
 #include "daybook/app/internal/lists/text_folding.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/codec/internal/row_writer.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -91,7 +92,8 @@ std::string TypedDefinitionOf(const ListFields& list) {
   std::string orders;
   for (const SortOrder& order : list.orders) absl::StrAppend(&orders, TypedNameOf(order), ";");
   return absl::StrCat("(e", TypedNamesOf(repeated), "s", orders, list.searched.empty() ? "w" : WordTerm(list), "o",
-                      list.owner == nullptr ? 0 : list.owner->number(), "p", list.path_variables, ")");
+                      list.owner == nullptr ? 0 : list.owner->number(), "p", list.path_variables,
+                      list.has_other_types ? absl::StrCat("t", list.type->GetTypeName()) : "", ")");
 }
 
 // Parses only the declared fields, so that no entry depends on the rest of the schema. Returns null if that fails.
@@ -161,6 +163,7 @@ class ModelIndex {
     for (const WireField& field : fields_) entries.push_back({WireTermOf(field, wire)});
     for (const auto& [name, list] : typed_lists_) {
       if (std::cmp_less(std::ranges::count(key, '/'), list.path_variables)) continue;  // no path leads to it
+      if (!codec::internal::RowBytesAs(*list.type, bytes)) continue;
       const std::unique_ptr<Message> row = ParseDeclaredFields(list, wire);
       if (row == nullptr) {
         entries.push_back({name});
@@ -185,7 +188,7 @@ class ModelIndex {
   std::optional<std::string> DeclaredValuesOf(std::string_view bytes) const {
     UnknownFieldSet wire;
     if (!wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
-    std::string values;
+    std::string values(codec::internal::TypeMarkIn(bytes));
     for (int i = 0; i < wire.field_count(); ++i) {
       const UnknownField& field = wire.field(i);
       if (!declared_.contains(field.number())) continue;

@@ -71,9 +71,10 @@ struct PageFiller {
       if (!more) break;
       const std::string_view key = rows.key(), value = rows.value();
       if (withheld.Has(key)) continue;
-      DAYBOOK_RETURN_IF_ERROR(ParseRowInto(*route.part, value, row));
-      // The sort index of "acme/uk" is that of "acme", so it has rows outside the prefix.
-      if (condition.Admits(row) && key.starts_with(request.prefix.text)) return true;
+      if (!IsOfOtherType(row, value)) {
+        DAYBOOK_RETURN_IF_ERROR(ParseRowInto(*route.part, value, row));
+        if (condition.Admits(row) && key.starts_with(request.prefix.text)) return true;
+      }
       budget.Spend(1 + value.size() / 1024);
     }
     return false;
@@ -189,6 +190,7 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Call
   const WithheldRows withheld(api.engine, view);
   DAYBOOK_RETURN_IF_ERROR(withheld.CheckModel());
   DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckCaughtUp(view.model));
+  DAYBOOK_RETURN_IF_ERROR(CheckComplete(api, view, condition, external));
   DAYBOOK_RETURN_IF_ERROR(CheckLimit(request.limit));
   DAYBOOK_ASSIGN_OR_RETURN(ListCriteria criteria, ListCriteria::Parse(route.fields, request.filters));
   const ListCursors cursors(api.engine, view, request, criteria);

@@ -189,6 +189,7 @@ absl::StatusOr<ListScans::Cursor> ListScans::Sort(const std::vector<std::string>
     if (!key.starts_with(prefix_)) continue;
     std::string value;
     DAYBOOK_RETURN_IF_ERROR(projection::internal::ReadIndexedRow(model_, key, value));
+    if (IsOfOtherType(*view_.type, value)) continue;
     bytes += value.size();
     if (bytes > kSortedInMemoryBytesMax) return Cursor();
     DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<Message> row, ParseRow(view_, value));

@@ -1,6 +1,7 @@
 #include "daybook/app/internal/startup/assembly.h"
 
 #include <algorithm>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -110,11 +111,31 @@ absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, E
   for (http::Router::Route& route : MakeRoutes(api, std::move(document))) {
     routes.rest.Add(route.method, route.path_template, std::move(route.handler), route.options);
   }
-  for (auto& service : MakeServices(api)) {
+  for (auto& service : MakeServices(api, routes.unserved)) {
     routes.grpc.push_back(host.Keep(std::move(service)).entry());
     routes.grpc.back().skips_authentication = true;  // the pipeline admits callers
   }
+  // The settings can disable a query's read model.
+  for (const QueryPart& query : parts.queries) {
+    std::erase_if(routes.unserved, [&](const google::protobuf::MethodDescriptor* method) {
+      return method->input_type() == query.request->GetDescriptor() &&
+             method->output_type() == query.response->GetDescriptor();
+    });
+  }
   return absl::OkStatus();
+}
+
+absl::Status CheckMethodsAreServed(const Routes& routes, std::size_t first_custom) {
+  const auto custom = std::span(routes.grpc).subspan(first_custom);
+  std::vector<std::string> names;
+  for (const google::protobuf::MethodDescriptor* const method : routes.unserved) {
+    const std::string service(method->service()->full_name());
+    if (std::ranges::count(custom, service, &rpc::ServiceEntry::name) == 0) names.emplace_back(method->full_name());
+  }
+  if (names.empty() || routes.edges->grpc_address.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "no route has the request and response types of these gRPC methods: ", absl::StrJoin(names, ", "),
+      ". Declare their routes, or correct or remove the methods. Another program's service needs its own .proto file"));
 }
 
 }  // namespace daybook::app::internal

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_APP_INTERNAL_STARTUP_ASSEMBLY_H_
 #define DAYBOOK_APP_INTERNAL_STARTUP_ASSEMBLY_H_
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <string>
@@ -37,8 +38,9 @@ struct Routes {
   std::shared_ptr<Admission> admission;
   http::Router rest = {};
   std::vector<rpc::ServiceEntry> grpc = {};
-  std::vector<std::string> openapi_paths = {};  // of the extensions
-  const EdgeSettings* edges = nullptr;          // with the started authentication
+  std::vector<std::string> openapi_paths = {};                           // of the extensions
+  const EdgeSettings* edges = nullptr;                                   // with the started authentication
+  std::vector<const google::protobuf::MethodDescriptor*> unserved = {};  // no declared route has their types
 };
 
 struct PublicAddresses {
@@ -59,6 +61,9 @@ Settings AdjustedSettings(const App& app, const std::vector<std::shared_ptr<Exte
 // declaration error.
 absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, Engine& engine,
                                const absl::Status& write_refusal, Routes& routes, Host& host);
+
+// Refuses a gRPC method that nothing serves. `first_custom` is the index of the extensions' first gRPC service.
+absl::Status CheckMethodsAreServed(const Routes& routes, std::size_t first_custom);
 
 // Like ReadinessForCallers. A custom route may not check its read model, so one that has none of an unreachable
 // partition's events is not ready either.

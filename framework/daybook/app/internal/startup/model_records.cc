@@ -18,6 +18,7 @@ namespace daybook::app::internal {
 namespace {
 
 using projection::internal::kFoldsKey;
+using projection::internal::kRowTypesKey;
 using projection::internal::kSchemasKey;
 
 // This text is stored, so any change of its form would rebuild all folding models.
@@ -37,6 +38,13 @@ std::string FoldRecordOf(const ServiceParts& parts, const ModelPart& model) {
   return absl::StrJoin(folds, "; ");
 }
 
+// Names the types whose marks the rows have. Rows of a single type have none.
+std::string RowTypesRecordOf(const ModelPart& model) {
+  std::set<std::string> names;
+  for (const Message* const type : model.rows) names.emplace(type->GetTypeName());
+  return model.rows.size() > 1 ? absl::StrJoin(names, ", ") : "";
+}
+
 struct TableComparison {
   std::string why_outdated;
   std::map<std::string, std::string> changed_rows;  // "" deletes a row
@@ -49,6 +57,8 @@ absl::StatusOr<TableComparison> CompareWithTable(const ServiceParts& parts, cons
   DAYBOOK_RETURN_IF_ERROR(checkpoint.status());
   DAYBOOK_ASSIGN_OR_RETURN(const auto old_folds, stored.Get(kFoldsKey));
   DAYBOOK_ASSIGN_OR_RETURN(const auto old_schemas, stored.Get(kSchemasKey));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto old_types, stored.Get(kRowTypesKey));
+  const std::string types = RowTypesRecordOf(model);
   const bool has_rows = checkpoint->has_value();
   const bool has_states = stored.ScanPrefix(projection::internal::kStatePrefix)->Next().value_or(false);
   const std::string folds = FoldRecordOf(parts, model);
@@ -56,12 +66,16 @@ absl::StatusOr<TableComparison> CompareWithTable(const ServiceParts& parts, cons
   TableComparison result;
   if (folds != old_folds.value_or("")) result.changed_rows.emplace(kFoldsKey, folds);
   if (schemas.record != old_schemas.value_or("")) result.changed_rows.emplace(kSchemasKey, schemas.record);
+  if (types != old_types.value_or("")) result.changed_rows.emplace(kRowTypesKey, types);
   if (!has_rows) return result;
   if (model.folded.empty() && (has_states || old_folds)) {
     result.why_outdated = "its projection takes events, but its rows were built from folded states";
   } else if (old_folds && *old_folds != folds) {
     result.why_outdated =
         absl::StrCat("its states were folded with (", *old_folds, "), and this program has (", folds, ")");
+  } else if (types != old_types.value_or("")) {
+    result.why_outdated = absl::StrCat("its rows are marked with the types (", old_types.value_or(""),
+                                       "), and this program marks them with (", types, ")");
   } else if (!schemas.misread.empty()) {
     result.why_outdated = "this program would misread its stored rows: " + schemas.misread;
   }
@@ -96,6 +110,7 @@ absl::Status RecordOrRebuild(const ServiceParts& parts, const ModelPart& model, 
                            CompareWithTable(parts, model, projection::ReadModel(read_models, table->id)));
   std::map<std::string, std::string> fresh;
   fresh.emplace(kFoldsKey, FoldRecordOf(parts, model));
+  fresh.emplace(kRowTypesKey, RowTypesRecordOf(model));
   fresh.emplace(kSchemasKey, CompareRowSchemas(parts, model.name, "").record);
   std::erase_if(fresh, [](const auto& row) { return row.second.empty(); });
   const bool is_outdated = !comparison.why_outdated.empty();

@@ -26,7 +26,8 @@ daybook_module(grpc
   SOURCES host_server.cc named_methods.cc server.cc status.cc unary_call.cc internal/health_descriptor.cc
           internal/byte_service.cc internal/call_limits.cc internal/call_queue.cc internal/connections.cc
           internal/decompression.cc internal/guarded_handler.cc internal/guarded_service.cc internal/health_service.cc
-          internal/listener.cc internal/queued_call.cc internal/served_methods.cc internal/tls_credentials.cc
+          internal/limited_handler.cc internal/listener.cc internal/queued_call.cc internal/served_methods.cc
+          internal/tls_credentials.cc
           "$<FILTER:$<TARGET_OBJECTS:daybook_rpc_proto>,EXCLUDE,${google_files}>"
   PUBLIC daybook::base
   PRIVATE daybook::google_rpc gRPC::grpc++ gRPC::grpc++_reflection protobuf::libprotobuf ZLIB::ZLIB ${abseil_log})

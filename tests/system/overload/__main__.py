@@ -50,7 +50,7 @@ async def offer(start: Callable[[], Awaitable[object]], per_second: float, secon
         await asyncio.sleep(began + len(tasks) / per_second - time.monotonic())
         due = min(time.monotonic() - began, seconds) * per_second
         tasks += [asyncio.ensure_future(start()) for _ in range(max(int(due) - len(tasks), 1))]
-    assert time.monotonic() - began < seconds * 1.25 + 1, "this machine cannot offer the load"
+    assert time.monotonic() - began < seconds * 1.25 + 5, "this machine cannot offer the load"
     await asyncio.wait_for(asyncio.gather(*tasks), 120)
 
 

@@ -22,11 +22,9 @@ class Tally:
     refused: int = 0
     refusal_seconds: list[float] = dataclasses.field(default_factory=list)
 
-    def note(self, emails: list[str], results: list[bool], began: float) -> None:
+    def note(self, emails: list[str], results: list[bool]) -> None:
         self.acknowledged.update(itertools.compress(emails, results))
-        if refused := results.count(False):
-            self.refused += refused
-            self.refusal_seconds.append(time.monotonic() - began)
+        self.refused += results.count(False)
 
 
 class Writers:
@@ -53,7 +51,9 @@ class Writers:
         with contextlib.suppress(OSError, asyncio.IncompleteReadError):  # a closed connection is a refusal
             statuses = await self._post_batch(body)
         self.unexpected_statuses |= {status for status in statuses if status >= 300} - {408, 429, 503}
-        self.rest.note(emails, [status < 300 for status in statuses], began)
+        self.rest.note(emails, [status < 300 for status in statuses])
+        if max(statuses) >= 300:
+            self.rest.refusal_seconds.append(time.monotonic() - began)
         return max(statuses) < 300
 
     async def _post_batch(self, body: bytes) -> list[int]:
@@ -74,20 +74,21 @@ class Writers:
         return [one["status"] for one in json.loads(response)["responses"]]
 
     async def over_grpc(self) -> bool:
-        emails, began = self._emails(), time.monotonic()
+        emails = self._emails()
         results = [False] * BATCH
         with contextlib.suppress(OSError):
             channel = await self._channel(next(self.numbers) % GRPC_CONNECTIONS)
             common = field(1, "acme") + field(2, "Ann Smith")
             calls = [channel.call("/accounts.v1.Accounts/Create", common + field(3, email), email) for email in emails]
             results = [await call for call in calls]
-        self.grpc.note(emails, results, began if not any(results) else time.monotonic())
+        self.grpc.note(emails, results)
         return all(results)
 
     async def _channel(self, number: int) -> Connection:
         async with self.connecting:
             if number not in self.channels or not self.channels[number].is_open:
                 self.channels[number] = await Connection.open(self.ports["grpc"])
+                self.channels[number].refusal_seconds = self.grpc.refusal_seconds
             return self.channels[number]
 
 

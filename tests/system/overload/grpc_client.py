@@ -1,6 +1,7 @@
 """Just enough HTTP/2 to start tens of thousands of gRPC calls per second, or to stop reading."""
 
 import asyncio
+import time
 from typing import cast
 
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
@@ -28,7 +29,7 @@ GRPC_HEADERS = header("content-type", "application/grpc") + header("te", "traile
 
 
 class Connection(asyncio.Protocol):
-    """A call's result is whether it got a message, which a failed call never does."""
+    """A call's result is whether it was executed: it got a message, or an error that says so."""
 
     def __init__(self, *, reads: bool) -> None:
         self.reads = reads
@@ -38,7 +39,8 @@ class Connection(asyncio.Protocol):
         self.unsent: list[bytes] = []
         self.send_window = 65_535
         self.stream = -1
-        self.calls: dict[int, asyncio.Future[bool]] = {}
+        self.calls: dict[int, tuple[asyncio.Future[bool], float]] = {}
+        self.refusal_seconds: list[float] = []
 
     @staticmethod
     async def open(port: int, *, reads: bool = True) -> "Connection":
@@ -62,7 +64,7 @@ class Connection(asyncio.Protocol):
             result.set_result(False)
             return result
         self.stream += 2
-        self.calls[self.stream] = result
+        self.calls[self.stream] = result, time.monotonic()
         headers = COMMON_HEADERS + header(":path", path) + GRPC_HEADERS
         if key:
             headers += header("idempotency-key", key)
@@ -98,7 +100,7 @@ class Connection(asyncio.Protocol):
         if kind == DATA and payload:
             self._end(stream, succeeded=True)
         elif kind == RST_STREAM or (kind == HEADERS and flags & END_STREAM):
-            self._end(stream, succeeded=False)
+            self._end(stream, succeeded=b"The command was executed" in payload)
         elif kind in (SETTINGS, PING) and not flags & ACK:
             self._write(frame(kind, ACK, 0, payload if kind == PING else b""))
         elif kind == WINDOW_UPDATE and stream == 0:
@@ -108,5 +110,7 @@ class Connection(asyncio.Protocol):
             self.is_open = False
 
     def _end(self, stream: int, *, succeeded: bool) -> None:
-        if (result := self.calls.pop(stream, None)) and not result.done():
-            result.set_result(succeeded)
+        if (call := self.calls.pop(stream, None)) and not call[0].done():
+            call[0].set_result(succeeded)
+            if not succeeded:
+                self.refusal_seconds.append(time.monotonic() - call[1])

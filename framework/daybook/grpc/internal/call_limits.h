@@ -53,16 +53,24 @@ class CallTicket {
   CallTicket(const CallTicket&) = delete;
   CallTicket& operator=(const CallTicket&) = delete;
 
-  // Call it once, and first. Even a refused call counts until it has ended. `request` may be null, and is decompressed
-  // in place. Other errors: kResourceExhausted if it expands beyond the limit, and kInvalidArgument if it is damaged.
-  absl::Status Admit(const std::string& peer, grpc_byte_buffer* request);
+  // Call it once, when the metadata has arrived. Even a refused call counts until it has ended.
+  absl::Status Admit(const std::string& peer);
+  // Counts the call's only request, and decompresses it in place. Other errors: kCancelled if it is null,
+  // kResourceExhausted if it expands beyond the limit, and kInvalidArgument if it is damaged.
+  absl::Status TakeRequest(grpc_byte_buffer* request);
+  // Call it instead of TakeRequest if the method reads the requests itself.
+  void BeginRequestStream() { StopWaiting(); }
   // Counts a response until ResponseWasRead, the next response, or the end of the call.
   absl::Status HoldResponse(std::size_t bytes);
-  void ResponseWasRead();
+  void ResponseWasRead() { StopWaiting(); }
 
  private:
   absl::Status CheckStream();
-  bool TakeForCall(std::size_t bytes);
+  absl::Status CheckUnread() const;
+  absl::Status TakeForCall(std::size_t bytes);
+  void CountRefusal();
+  void WaitForClient();
+  void StopWaiting();
 
   CallLimits& limits_;
   const CallKind kind_;
@@ -71,7 +79,7 @@ class CallTicket {
   daybook::internal::Lease small_response_;
   daybook::internal::Lease large_response_;
   bool is_counted_stream_ = false;
-  bool has_response_ = false;
+  bool is_waiting_ = false;
 };
 
 }  // namespace daybook::rpc::internal

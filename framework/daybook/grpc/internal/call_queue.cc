@@ -9,7 +9,7 @@
 namespace daybook::rpc::internal {
 namespace {
 
-constexpr absl::Duration kLoadWindow = absl::Milliseconds(20);
+constexpr absl::Duration kLoadWindow = absl::Milliseconds(100);
 constexpr std::int64_t kHelpMs = 500;
 
 }  // namespace

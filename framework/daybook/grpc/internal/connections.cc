@@ -28,6 +28,19 @@ ino_t SocketInode(int descriptor) {
 
 }  // namespace
 
+ConnectionUse::ConnectionUse(int socket) : descriptor(socket), inode(SocketInode(socket)) {}
+
+bool ConnectionUse::IsOpen() const { return inode != 0 && SocketInode(descriptor) == inode; }
+
+void ConnectionUse::ShutDown() const {
+  if (!IsOpen()) return;
+  // The copy stays the same socket, even if gRPC closes the original and its number is used again.
+  const int copy = fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+  if (copy < 0) return;
+  if (SocketInode(copy) == inode) shutdown(copy, SHUT_RDWR);
+  close(copy);
+}
+
 void ConnectionUse::NoteProgress() {
   progress_at_ns.store(absl::ToInt64Nanoseconds(MonotonicNow()), std::memory_order_relaxed);
 }
@@ -35,9 +48,9 @@ void ConnectionUse::NoteProgress() {
 bool Connections::Add(int socket, const std::string& peer) {
   Forget(socket);  // its number is in use again
   if (!MakeRoom()) return false;
-  const auto use = std::make_shared<ConnectionUse>();
+  const auto use = std::make_shared<ConnectionUse>(socket);
   use->NoteProgress();
-  sockets_.emplace(socket, Socket{socket, SocketInode(socket), peer, use, daybook::internal::Lease(files_, 1)});
+  sockets_.emplace(socket, Socket{peer, use, daybook::internal::Lease(files_, 1)});
   const absl::MutexLock lock(&mu_);
   by_peer_[peer] = use;
   return true;
@@ -67,25 +80,20 @@ void Connections::AwaitClosing() {
   for (int check = 0; closing_.size() >= kClosingMax && check < kClosingChecksMax; ++check) {
     if (check > 0) daybook::internal::Sleep(kClosingPause);
     for (const int descriptor : std::vector(closing_)) {
-      if (SocketInode(descriptor) != sockets_.at(descriptor).inode) Forget(descriptor);
+      if (!sockets_.at(descriptor).use->IsOpen()) Forget(descriptor);
     }
   }
 }
 
 bool Connections::IsStalled(const ConnectionUse& use, absl::Duration now) const {
-  return use.unread_responses > 0 && now - absl::Nanoseconds(use.progress_at_ns.load()) >= stall_timeout_;
+  return use.waiting_calls > 0 && now - absl::Nanoseconds(use.progress_at_ns.load()) >= stall_timeout_;
 }
 
 void Connections::ShutDown(Socket& socket) {
   socket.is_shut_down = true;
   socket.file.GiveBack();
-  closing_.push_back(socket.descriptor);
-  if (SocketInode(socket.descriptor) != socket.inode) return;
-  // The copy stays the same socket, even if gRPC closes the original and its number is used again.
-  const int copy = fcntl(socket.descriptor, F_DUPFD_CLOEXEC, 0);
-  if (copy < 0) return;
-  if (SocketInode(copy) == socket.inode) shutdown(copy, SHUT_RDWR);
-  close(copy);
+  closing_.push_back(socket.use->descriptor);
+  socket.use->ShutDown();
 }
 
 void Connections::CloseStalled() {
@@ -98,7 +106,7 @@ void Connections::CloseStalled() {
 void Connections::ForgetClosed() {
   std::vector<int> closed;
   for (const auto& [descriptor, socket] : sockets_) {
-    if (SocketInode(descriptor) != socket.inode) closed.push_back(descriptor);
+    if (!socket.use->IsOpen()) closed.push_back(descriptor);
   }
   for (const int descriptor : closed) Forget(descriptor);
   swept_at_ = MonotonicNow();
@@ -116,7 +124,7 @@ void Connections::Forget(int descriptor) {
 std::shared_ptr<ConnectionUse> Connections::Find(const std::string& peer) const {
   const absl::ReaderMutexLock lock(&mu_);
   const auto found = by_peer_.find(peer);
-  return found == by_peer_.end() ? std::make_shared<ConnectionUse>() : found->second;
+  return found == by_peer_.end() ? std::make_shared<ConnectionUse>(-1) : found->second;
 }
 
 }  // namespace daybook::rpc::internal

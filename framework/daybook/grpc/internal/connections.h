@@ -18,20 +18,29 @@
 
 namespace daybook::rpc::internal {
 
-// What the calls of one connection hold. Thread safety: any thread.
+// One connection, and what its calls hold. gRPC owns the socket, and tells nobody when it closes it. So the socket is
+// known by its inode, and is shut down instead of closed.
+//
+// Thread safety: any thread.
 struct ConnectionUse {
+  explicit ConnectionUse(int socket);
+
+  bool IsOpen() const;
+  void ShutDown() const;
   void NoteProgress();
 
+  const int descriptor;
+  const ino_t inode;
   std::atomic<std::size_t> calls = 0;  // without health checks
   std::atomic<std::size_t> streams = 0;
   std::atomic<std::size_t> call_bytes = 0;
-  std::atomic<std::size_t> unread_responses = 0;
-  // When it was accepted, ended a call, read a response, or got its only unread one. On the monotonic clock.
+  std::atomic<std::size_t> unread_bytes = 0;
+  std::atomic<std::size_t> waiting_calls = 0;  // for the client to send their request, or to read their response
+  // When it was accepted, a wait ended, or the only one began. On the monotonic clock.
   std::atomic<std::int64_t> progress_at_ns = 0;
 };
 
-// The open connections of one server. gRPC owns their sockets, and tells nobody when it closes one. So a socket is
-// known by its inode, and is shut down instead of closed.
+// The open connections of one server.
 //
 // Thread safety: Find and limit from any thread, and the rest from the one that accepts.
 class Connections {
@@ -39,12 +48,12 @@ class Connections {
   Connections(std::size_t connections_max, daybook::internal::Allowance& files, absl::Duration stall_timeout)
       : files_(connections_max, &files), stall_timeout_(stall_timeout) {}
 
-  // Adds a new socket. At the limit, the longest idle connection gives way, or else one that has stopped reading.
+  // Adds a new socket. At the limit, the longest idle connection gives way, or else a stalled one.
   // Returns false if there is neither. `peer` is spelled as by ServerContext::peer.
   bool Add(int socket, const std::string& peer) ABSL_LOCKS_EXCLUDED(mu_);
   // Forgets the sockets that gRPC has closed.
   void ForgetClosed() ABSL_LOCKS_EXCLUDED(mu_);
-  // Shuts down the connections that have stopped reading.
+  // Shuts down the connections whose calls have long been waiting for their client.
   void CloseStalled();
 
   // Never null: an unknown peer gets a record of its own.
@@ -53,8 +62,6 @@ class Connections {
 
  private:
   struct Socket {
-    int descriptor = -1;
-    ino_t inode = 0;
     std::string peer;
     std::shared_ptr<ConnectionUse> use;
     daybook::internal::Lease file;

@@ -38,11 +38,13 @@ class RefusingReactor final : public ::grpc::ServerBidiReactor<::grpc::ByteBuffe
   void OnDone() override { delete this; }
 };
 
+}  // namespace
+
 // On the wire, every kind of call can end like a bidirectional stream without messages.
-void RefuseCall(const ::grpc::Status& refusal, RpcServiceMethod::ApiType api,
-                const MethodHandler::HandlerParameter& call) {
+void RefuseCall(const absl::Status& why, const RpcServiceMethod& method, const MethodHandler::HandlerParameter& call) {
   using ::grpc::ByteBuffer;
-  if (api == RpcServiceMethod::ApiType::SYNC) {
+  const ::grpc::Status refusal = ToGrpc(why, "daybook");
+  if (method.api_type() == RpcServiceMethod::ApiType::SYNC) {
     const auto refuse = [&refusal](auto&&... /*service, context and stream*/) { return refusal; };
     ::grpc::internal::BidiStreamingHandler<::grpc::Service, ByteBuffer, ByteBuffer>(refuse, nullptr).RunHandler(call);
   } else {
@@ -51,17 +53,16 @@ void RefuseCall(const ::grpc::Status& refusal, RpcServiceMethod::ApiType api,
   }
 }
 
-}  // namespace
-
-GuardedHandler::GuardedHandler(const RpcServiceMethod& method, CallGuard guard, Admit admit)
-    : method_(method), guard_(std::move(guard)), admit_(admit) {}
-
-RpcServiceMethod* GuardedHandler::NewMethod(const RpcServiceMethod& method, CallGuard guard, Admit admit) {
-  auto* const guarded =
-      new RpcServiceMethod(method.name(), method.method_type(), new GuardedHandler(method, std::move(guard), admit));
-  guarded->SetServerApiType(method.api_type());
-  return guarded;
+void RunWithRequest(grpc_byte_buffer* request, const RpcServiceMethod& method,
+                    const MethodHandler::HandlerParameter& call) {
+  ::grpc::Status parsed = call.status;
+  void* data = nullptr;
+  void* const message = method.handler()->Deserialize(call.call->call(), request, &parsed, &data);
+  method.handler()->RunHandler({call.call, call.server_context, message, parsed, data, call.call_requester});
 }
+
+GuardedHandler::GuardedHandler(const RpcServiceMethod& method, CallGuard guard)
+    : method_(method), guard_(std::move(guard)) {}
 
 // gRPC calls this before the metadata is available, and only the method's own handler can free a parsed request. So the
 // bytes wait for the verdict.
@@ -76,16 +77,12 @@ void GuardedHandler::RunHandler(const HandlerParameter& call) {
   const std::optional<grpc_byte_buffer*> bytes = TakeRequest(call.call->call());
   const ::grpc::ServerContextBase& context = *call.server_context;
   const auto metadata = [&context](std::string_view key) { return MetadataValues(context, key); };
-  absl::Status verdict = admit_ == nullptr ? absl::OkStatus() : admit_(bytes.value_or(nullptr));
-  if (verdict.ok() && guard_) verdict = guard_(metadata, context.peer());
-  if (!verdict.ok()) {
+  if (const absl::Status verdict = guard_ ? guard_(metadata, context.peer()) : absl::OkStatus(); !verdict.ok()) {
     if (bytes && *bytes != nullptr) grpc_byte_buffer_destroy(*bytes);
-    return RefuseCall(ToGrpc(verdict, "daybook"), method_.api_type(), call);
+    return RefuseCall(verdict, method_, call);
   }
-  ::grpc::Status parsed = call.status;
-  void* data = nullptr;
-  void* const request = bytes ? method_.handler()->Deserialize(call.call->call(), *bytes, &parsed, &data) : nullptr;
-  method_.handler()->RunHandler({call.call, call.server_context, request, parsed, data, call.call_requester});
+  if (bytes) return RunWithRequest(*bytes, method_, call);
+  method_.handler()->RunHandler(call);
 }
 
 std::optional<grpc_byte_buffer*> GuardedHandler::TakeRequest(grpc_call* call) {

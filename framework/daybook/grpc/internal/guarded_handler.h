@@ -19,17 +19,20 @@ namespace daybook::rpc::internal {
 using MethodList = std::vector<std::unique_ptr<::grpc::internal::RpcServiceMethod>>;
 const MethodList& MethodsOf(const ::grpc::Service& service);
 
+// Ends a call of the method without running it.
+void RefuseCall(const absl::Status& why, const ::grpc::internal::RpcServiceMethod& method,
+                const ::grpc::internal::MethodHandler::HandlerParameter& call);
+// Lets the method's own handler parse and free the request, and run the call.
+void RunWithRequest(grpc_byte_buffer* request, const ::grpc::internal::RpcServiceMethod& method,
+                    const ::grpc::internal::MethodHandler::HandlerParameter& call);
+
 // Stands in for the handler of a synchronous or callback method, and can refuse a call before its request is parsed.
 //
 // Thread safety: any thread. The method outlives it.
 class GuardedHandler final : public ::grpc::internal::MethodHandler {
  public:
-  // Admits a call before the guard is asked, and may change its request. That is null if the client streams.
-  using Admit = absl::Status (*)(grpc_byte_buffer* request);
-
-  // Returns a method for Service::AddMethod. `guard` and `admit` may be empty.
-  static ::grpc::internal::RpcServiceMethod* NewMethod(const ::grpc::internal::RpcServiceMethod& method,
-                                                       CallGuard guard, Admit admit);
+  // `guard` is empty for a public method.
+  GuardedHandler(const ::grpc::internal::RpcServiceMethod& method, CallGuard guard);
 
   void* Deserialize(grpc_call* call, grpc_byte_buffer* request, ::grpc::Status* status, void** data) override;
   void RunHandler(const HandlerParameter& call) override;
@@ -38,14 +41,11 @@ class GuardedHandler final : public ::grpc::internal::MethodHandler {
   const CallGuard& guard() const { return guard_; }
 
  private:
-  GuardedHandler(const ::grpc::internal::RpcServiceMethod& method, CallGuard guard, Admit admit);
-
   // Returns nullopt if the client streams its requests.
   std::optional<grpc_byte_buffer*> TakeRequest(grpc_call* call);
 
   const ::grpc::internal::RpcServiceMethod& method_;
   const CallGuard guard_;
-  const Admit admit_;
   absl::Mutex mu_;
   std::map<grpc_call*, grpc_byte_buffer*> unparsed_ ABSL_GUARDED_BY(mu_);
 };

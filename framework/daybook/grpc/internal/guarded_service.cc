@@ -13,7 +13,10 @@ using ::grpc::internal::RpcServiceMethod;
 class GuardedService::Service final : public ::grpc::Service {
  public:
   void Add(const RpcServiceMethod& method, CallGuard guard) {
-    AddMethod(GuardedHandler::NewMethod(method, std::move(guard), nullptr));
+    auto* const guarded =
+        new RpcServiceMethod(method.name(), method.method_type(), new GuardedHandler(method, std::move(guard)));
+    guarded->SetServerApiType(method.api_type());
+    AddMethod(guarded);
   }
 };
 

@@ -12,6 +12,8 @@
 namespace daybook::rpc::internal {
 namespace {
 
+constexpr std::size_t kExpectedCallsMin = 8;
+
 // Only the C buffer tells whether a message is compressed. It is a ByteBuffer's only member.
 grpc_byte_buffer* CoreBufferOf(::grpc::ByteBuffer& buffer) {
   static_assert(std::is_standard_layout_v<::grpc::ByteBuffer> && sizeof buffer == sizeof(void*));
@@ -37,11 +39,20 @@ void QueuedCall::Release() {
   queue.RemoveCall();
 }
 
+QueuedCall::~QueuedCall() {
+  if (is_counted_) --method_.unary_calls;
+}
+
+// Calls that nobody expects wait inside gRPC, where they can be neither counted nor refused. So a busy method expects
+// more of them.
 void QueuedCall::Expect(const QueuedMethod& method) {
-  method.queue.AddCall();
-  auto* const call = new QueuedCall(method);
-  call->context_.AsyncNotifyWhenDone(call->end_.Begin());
-  method.ask(call->context_, call->request_, call->writer_, call->arrival_.Begin());
+  while (method.expected_calls < kExpectedCallsMin + method.unary_calls) {
+    ++method.expected_calls;
+    method.queue.AddCall();
+    auto* const call = new QueuedCall(method);
+    call->context_.AsyncNotifyWhenDone(call->end_.Begin());
+    method.ask(call->context_, call->channel_, call->arrival_.Begin());
+  }
 }
 
 void QueuedCall::OnArrival(bool ok) {
@@ -49,8 +60,17 @@ void QueuedCall::OnArrival(bool ok) {
     references_ -= 2;  // the server has shut down, so there will be neither a Finish nor an end
     return;
   }
+  --method_.expected_calls;
+  is_counted_ = method_.method.unary != nullptr;
+  if (is_counted_) ++method_.unary_calls;
   Expect(method_);
   if (const absl::Status admitted = Admit(); !admitted.ok()) return Finish(ToGrpc(admitted, "daybook"));
+  channel_.Read(&request_, read_.Begin());
+}
+
+void QueuedCall::OnRequest(bool ok) {
+  const absl::Status taken = ticket_.TakeRequest(ok ? CoreBufferOf(request_) : nullptr);
+  if (!taken.ok()) return Finish(ToGrpc(taken, "daybook"));
   std::string request = BytesOf(request_);
   request_.Clear();
   if (method_.method.unary) {
@@ -63,7 +83,7 @@ void QueuedCall::OnArrival(bool ok) {
 
 absl::Status QueuedCall::Admit() {
   const std::string peer = context_.peer();
-  DAYBOOK_RETURN_IF_ERROR(ticket_.Admit(peer, CoreBufferOf(request_)));
+  DAYBOOK_RETURN_IF_ERROR(ticket_.Admit(peer));
   if (!method_.guard) return absl::OkStatus();
   return method_.guard([this](std::string_view key) { return MetadataValues(context_, key); }, peer);
 }
@@ -72,7 +92,7 @@ void QueuedCall::Observe(std::shared_ptr<StreamObserver> observer) { observer_ =
 
 void QueuedCall::Write(::grpc::ByteBuffer response) {
   refusal_ = ticket_.HoldResponse(response.Length());
-  if (refusal_.ok()) return writer_.Write(response, written_.Begin());
+  if (refusal_.ok()) return channel_.Write(response, written_.Begin());
   // The observer learns of the refusal as of any failed write.
   alarm_.emplace().Set(method_.queue.get(), gpr_inf_past(GPR_CLOCK_MONOTONIC), written_.Begin());
 }
@@ -95,9 +115,9 @@ void QueuedCall::Finish(const ::grpc::Status& status) {
   ::grpc::ByteBuffer response;
   response.Swap(&response_);
   if (responds && refusal_.ok()) {
-    writer_.WriteAndFinish(response, ::grpc::WriteOptions(), status, finished_.Begin());
+    channel_.WriteAndFinish(response, ::grpc::WriteOptions(), status, finished_.Begin());
   } else {
-    writer_.Finish(refusal_.ok() ? status : ToGrpc(refusal_, "daybook"), finished_.Begin());
+    channel_.Finish(refusal_.ok() ? status : ToGrpc(refusal_, "daybook"), finished_.Begin());
   }
 }
 

@@ -7,9 +7,11 @@
 #include <grpcpp/support/byte_buffer.h>
 
 #include <atomic>
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
@@ -20,17 +22,31 @@
 
 namespace daybook::rpc::internal {
 
-using ByteWriter = ::grpc::ServerAsyncWriter<::grpc::ByteBuffer>;
+using ByteChannel = ::grpc::ServerAsyncReaderWriter<::grpc::ByteBuffer, ::grpc::ByteBuffer>;
 
 // A ByteMethod that a server runs on its completion queue.
 struct QueuedMethod {
+  using Ask = std::function<void(::grpc::ServerContext& context, ByteChannel& channel, void* tag)>;
+
+  QueuedMethod(const ByteMethod& bytes, CallGuard call_guard, CallKind call_kind, CallLimits& call_limits,
+               CallQueue& call_queue, Ask ask_for_call)
+      : method(bytes),
+        guard(std::move(call_guard)),
+        kind(call_kind),
+        limits(call_limits),
+        queue(call_queue),
+        ask(std::move(ask_for_call)) {}
+
   const ByteMethod& method;
   CallGuard guard;  // may be empty
   CallKind kind;
   CallLimits& limits;
   CallQueue& queue;
   // Asks gRPC for the method's next call.
-  std::function<void(::grpc::ServerContext& context, ::grpc::ByteBuffer& request, ByteWriter& writer, void* tag)> ask;
+  Ask ask;
+
+  mutable std::atomic<std::size_t> expected_calls = 0;
+  mutable std::atomic<std::size_t> unary_calls = 0;  // that have arrived and not ended
 };
 
 // One call of a QueuedMethod. It deletes itself once it is finished and gRPC is done with it.
@@ -38,7 +54,7 @@ struct QueuedMethod {
 // Thread safety: as ByteStream.
 class QueuedCall final : public ByteStream {
  public:
-  // Waits for one call. Each call that arrives waits for another, until the server shuts down.
+  // Waits for the method's next calls. Each call that arrives does so again, until the server shuts down.
   static void Expect(const QueuedMethod& method);
 
   ::grpc::ServerContextBase& context() override { return context_; }
@@ -62,7 +78,10 @@ class QueuedCall final : public ByteStream {
 
   explicit QueuedCall(const QueuedMethod& method) : method_(method), ticket_(method.limits, method.kind) {}
 
+  ~QueuedCall() override;
+
   void OnArrival(bool ok);
+  void OnRequest(bool ok);
   void OnWritten(bool ok);
   void OnEnd(bool ok);
   void OnFinished(bool ok);
@@ -71,15 +90,17 @@ class QueuedCall final : public ByteStream {
 
   const QueuedMethod& method_;
   ::grpc::ServerContext context_;
-  ByteWriter writer_{&context_};
+  ByteChannel channel_{&context_};
   ::grpc::ByteBuffer request_;
   ::grpc::ByteBuffer response_;
   CallTicket ticket_;
-  absl::Status refusal_;  // of the response
+  bool is_counted_ = false;  // in unary_calls
+  absl::Status refusal_;     // of the response
   std::optional<::grpc::Alarm> alarm_;
 
   std::atomic<int> references_ = 1;  // one until Finish, and one for each step in progress
   Step arrival_{*this, &QueuedCall::OnArrival};
+  Step read_{*this, &QueuedCall::OnRequest};
   Step written_{*this, &QueuedCall::OnWritten};
   Step end_{*this, &QueuedCall::OnEnd};
   Step finished_{*this, &QueuedCall::OnFinished};

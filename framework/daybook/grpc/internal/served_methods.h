@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "daybook/grpc/internal/call_limits.h"
 #include "daybook/grpc/internal/call_queue.h"
+#include "daybook/grpc/internal/limited_handler.h"
 #include "daybook/grpc/internal/queued_call.h"
 #include "daybook/grpc/server.h"
 
@@ -42,8 +43,7 @@ class ServedMethods {
   CallQueue& queue_;
   std::vector<std::unique_ptr<Service>> services_;
   std::deque<QueuedMethod> queued_;
-  // For each generated method: the memory that a response takes, for each of its serialized bytes.
-  std::unordered_map<std::string_view, std::size_t> response_factors_;
+  std::unordered_map<std::string_view, const LimitedHandler*> generated_;  // by path
 };
 
 }  // namespace daybook::rpc::internal

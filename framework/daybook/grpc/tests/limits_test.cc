@@ -122,6 +122,11 @@ class RawConnection {
   RawConnection& operator=(const RawConnection&) = delete;
 
   void Start(const std::string& method, const std::string& text) {
+    StartWithoutRequest(method);
+    Send(Frame(0, 1, stream_, std::string(4, '\0') + Sized("\n" + Sized(text))));
+  }
+
+  void StartWithoutRequest(const std::string& method) {
     std::string headers;
     for (const auto& [name, value] :
          std::vector<std::pair<std::string, std::string>>{{":method", "POST"},
@@ -133,7 +138,7 @@ class RawConnection {
       headers.append(1, '\0').append(Sized(name)).append(Sized(value));
     }
     stream_ += 2;
-    Send(Frame(1, 4, stream_, headers) + Frame(0, 1, stream_, std::string(4, '\0') + Sized("\n" + Sized(text))));
+    Send(Frame(1, 4, stream_, headers));
   }
 
   bool IsClosed() const {
@@ -262,11 +267,19 @@ TYPED_TEST(GrpcLimitsTest, UnreadResponsesAreBoundedAndGiveWay) {
   this->Start({.unread_bytes_max = kUnreadBytesMax, .stall_timeout = absl::Milliseconds(100)});
   RawConnection stalled(this->server->port());
   for (int i = 0; i < 50; ++i) stalled.Start("Unary", "large");
-  ASSERT_TRUE(this->AwaitCalls(25));
+  ASSERT_TRUE(this->AwaitCalls(2));
   EXPECT_LE(daybook::internal::Budget::OfProcess().unread_bytes().used(), kUnreadBytesMax);
   EXPECT_TRUE(this->Call("small").ok());
   EXPECT_TRUE(Eventually([&] { return stalled.IsClosed(); }, kPatience));
   EXPECT_TRUE(Eventually([&] { return this->Call("large").ok(); }, kPatience));
+}
+
+TYPED_TEST(GrpcLimitsTest, CallsWhoseRequestNeverArrivesCountAndGiveWay) {
+  this->Start({.memory_bytes_max = 1 << 20, .stall_timeout = absl::Milliseconds(100)});
+  std::deque<RawConnection> stalled;
+  for (int i = 0; i < 20; ++i) stalled.emplace_back(this->server->port()).StartWithoutRequest("Unary");
+  EXPECT_TRUE(Eventually([&] { return std::ranges::any_of(stalled, &RawConnection::IsClosed); }, kPatience));
+  EXPECT_TRUE(this->Call("hello").ok());
 }
 
 using GeneratedLimitsTest = GrpcLimitsTest<Generated>;

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/app/caller.h"
@@ -22,12 +23,20 @@ namespace daybook::app::internal {
 
 struct Api;
 struct ViewRoute;
+class Condition;
 // The rows of a read model in another database; null for an embedded one.
 using ExternalSnapshot = const projection::internal::ExternalRows*;
 
 // How many changes may be missing from an answer of this view because the read model has parked them, or rows are
-// withheld. 0 for a view of one aggregate, which ReadRow refuses. At most 1 for a caller who may not read every client.
+// withheld. 0 unless the caller accepts partial results. At most 1 for a caller who may not read every client.
 std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller& caller);
+
+// Returns CHANGES_PARKED if parked events may affect the caller's result, unless the caller accepts partial results.
+// `admits` tests whether the result can depend on an aggregate with this state. It is asked only if rows are states.
+absl::Status CheckNoneParked(const Api& api, const std::string& model, const Caller& caller,
+                             absl::FunctionRef<bool(const Message& state)> admits, ExternalSnapshot external = nullptr);
+// The same for a view or list. A list that would omit withheld rows gets ERASURES_MISSING.
+absl::Status CheckComplete(const Api& api, const ViewPart& view, const Condition& condition, ExternalSnapshot external);
 
 // A row's key, or the prefix of all keys of a list.
 struct RowKey {

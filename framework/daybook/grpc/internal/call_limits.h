@@ -58,6 +58,8 @@ class CallTicket {
   // Counts the call's only request, and decompresses it in place. Other errors: kCancelled if it is null,
   // kResourceExhausted if it expands beyond the limit, and kInvalidArgument if it is damaged.
   absl::Status TakeRequest(grpc_byte_buffer* request);
+  // Refuses the call if its connection has too many unread responses. TakeRequest includes it.
+  absl::Status CheckUnread() const;
   // Call it instead of TakeRequest if the method reads the requests itself.
   void BeginRequestStream() { StopWaiting(); }
   // Counts a response until ResponseWasRead, the next response, or the end of the call.
@@ -66,7 +68,6 @@ class CallTicket {
 
  private:
   absl::Status CheckStream();
-  absl::Status CheckUnread() const;
   absl::Status TakeForCall(std::size_t bytes);
   void CountRefusal();
   void WaitForClient();

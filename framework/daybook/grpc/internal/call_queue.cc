@@ -11,6 +11,7 @@ namespace {
 
 constexpr absl::Duration kLoadWindow = absl::Milliseconds(100);
 constexpr std::int64_t kHelpMs = 500;
+constexpr int kEventsPerDeferred = 512;  // so that a flood of refusals cannot stop the methods
 
 }  // namespace
 
@@ -39,14 +40,40 @@ void CallQueue::RemoveCall() {
   const absl::MutexLock lock(&mu_);  // makes Stop check its condition
 }
 
+void CallQueue::Defer(void* tag) {
+  const absl::MutexLock lock(&deferred_mu_);
+  deferred_.push_back(tag);
+  has_deferred_ = true;
+}
+
+CallQueue::Event* CallQueue::Next(gpr_timespec deadline, int& in_a_row, bool& ok) {
+  constexpr auto kGotEvent = ::grpc::CompletionQueue::GOT_EVENT;
+  void* tag = nullptr;
+  while (has_deferred_) {
+    if (++in_a_row <= kEventsPerDeferred &&
+        queue_->AsyncNext(&tag, &ok, gpr_time_0(GPR_CLOCK_MONOTONIC)) == kGotEvent) {
+      return static_cast<Event*>(tag);
+    }
+    in_a_row = 0;
+    const absl::MutexLock lock(&deferred_mu_);
+    if (deferred_.empty()) continue;
+    tag = deferred_.front();
+    deferred_.pop_front();
+    has_deferred_ = !deferred_.empty();
+    ok = true;
+    return static_cast<Event*>(tag);
+  }
+  return queue_->AsyncNext(&tag, &ok, deadline) == kGotEvent ? static_cast<Event*>(tag) : nullptr;
+}
+
 // The thread counts as saturated if methods take half of its time. gRPC's own work takes most of the rest.
 void CallQueue::Lead(bool has_helpers) {
   absl::Duration window_began = MonotonicNow();
   absl::Duration busy;
-  void* tag = nullptr;
-  for (bool ok = false; queue_->Next(&tag, &ok);) {
+  int in_a_row = 0;
+  for (bool ok = false; Event* const event = Next(gpr_inf_future(GPR_CLOCK_MONOTONIC), in_a_row, ok);) {
     const absl::Duration began = has_helpers ? MonotonicNow() : absl::ZeroDuration();
-    static_cast<Event*>(tag)->Complete(ok);
+    event->Complete(ok);
     if (!has_helpers) continue;
     const absl::Duration now = MonotonicNow();
     busy += now - began;
@@ -71,10 +98,8 @@ void CallQueue::Help() {
       seen = calls_for_help_;
     }
     const gpr_timespec until = gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_millis(kHelpMs, GPR_TIMESPAN));
-    void* tag = nullptr;
-    for (bool ok = false; queue_->AsyncNext(&tag, &ok, until) == ::grpc::CompletionQueue::GOT_EVENT;) {
-      static_cast<Event*>(tag)->Complete(ok);
-    }
+    int in_a_row = 0;
+    for (bool ok = false; Event* const event = Next(until, in_a_row, ok);) event->Complete(ok);
   }
 }
 

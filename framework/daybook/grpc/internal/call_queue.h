@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <thread>
 #include <utility>
@@ -41,14 +42,22 @@ class CallQueue {
   ::grpc::ServerCompletionQueue* get() { return queue_.get(); }
   void AddCall() { ++calls_; }
   void RemoveCall();
+  // Completes the event after those of gRPC, so that refusals do not wait for methods. Only for the queue's threads.
+  void Defer(void* tag);
 
  private:
+  // Returns the next event, or null at the deadline or after Stop. `in_a_row` counts this thread's events of gRPC.
+  Event* Next(gpr_timespec deadline, int& in_a_row, bool& ok);
   void Lead(bool has_helpers);
   void Help();
 
   const std::unique_ptr<::grpc::ServerCompletionQueue> queue_;
   std::atomic<std::size_t> calls_ = 0;
   std::vector<std::jthread> threads_;
+
+  absl::Mutex deferred_mu_;
+  std::deque<void*> deferred_ ABSL_GUARDED_BY(deferred_mu_);
+  std::atomic<bool> has_deferred_ = false;
 
   absl::Mutex mu_;
   std::uint64_t calls_for_help_ ABSL_GUARDED_BY(mu_) = 0;

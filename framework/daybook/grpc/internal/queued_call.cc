@@ -71,6 +71,12 @@ void QueuedCall::OnArrival(bool ok) {
 void QueuedCall::OnRequest(bool ok) {
   const absl::Status taken = ticket_.TakeRequest(ok ? CoreBufferOf(request_) : nullptr);
   if (!taken.ok()) return Finish(ToGrpc(taken, "daybook"));
+  if (method_.kind == CallKind::kHealth) return OnTurn(true);
+  method_.queue.Defer(turn_.Begin());
+}
+
+void QueuedCall::OnTurn(bool /*ok*/) {
+  if (const absl::Status room = ticket_.CheckUnread(); !room.ok()) return Finish(ToGrpc(room, "daybook"));
   std::string request = BytesOf(request_);
   request_.Clear();
   if (method_.method.unary) {

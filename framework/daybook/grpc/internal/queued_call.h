@@ -82,6 +82,7 @@ class QueuedCall final : public ByteStream {
 
   void OnArrival(bool ok);
   void OnRequest(bool ok);
+  void OnTurn(bool ok);
   void OnWritten(bool ok);
   void OnEnd(bool ok);
   void OnFinished(bool ok);
@@ -101,6 +102,7 @@ class QueuedCall final : public ByteStream {
   std::atomic<int> references_ = 1;  // one until Finish, and one for each step in progress
   Step arrival_{*this, &QueuedCall::OnArrival};
   Step read_{*this, &QueuedCall::OnRequest};
+  Step turn_{*this, &QueuedCall::OnTurn};
   Step written_{*this, &QueuedCall::OnWritten};
   Step end_{*this, &QueuedCall::OnEnd};
   Step finished_{*this, &QueuedCall::OnFinished};

@@ -32,8 +32,8 @@ from tests.system.random.servers import DATABASE
 from tests.system.random.workload import VICTIM
 
 # These wait until everything works again. All other actions begin during their round's faults.
-AFTER_RECOVERY = ("restore", "restore_database", "damage_replica", "sweep", "migrate_log", *REPOSITORY_RESTORES,
-                  *REPOSITORY_MISHAPS, *MISTAKES)
+AFTER_RECOVERY = ("restore", "restore_database", "damage_replica", "sweep", "migrate_log", "late_retry",
+                  *REPOSITORY_RESTORES, *REPOSITORY_MISHAPS, *MISTAKES)
 
 
 class Operator:
@@ -129,6 +129,15 @@ class Operator:
                     file.rename(folder.parent / file.name)
             if target % 2 == 0:
                 folder.rmdir()
+
+    def late_retry(self, target: int) -> None:
+        """A write is retried after its outcome has expired. It must be refused, and never executed again."""
+        write = self.client.execute("post", CANARIES[target % len(CANARIES)])
+        with self.workload.paused(), (node := self.deployment.instance(0)).stopped():
+            node.flags["outcome_retention"] = "2s"
+            with node.running_meanwhile():
+                self.report.require(1, "late_retry_accepted", lambda: self.client.unexpired(write, node))
+            del node.flags["outcome_retention"]
 
     def grow(self, _: int) -> None:
         while self.deployment.spares:
@@ -234,8 +243,6 @@ class Operator:
         def install(features: str, node: Node) -> None:
             node.environment["RANDOM_FEATURES"] = features
             node.program = PROGRAM if features == old else second_build()
-            if change == "forgotten_fold":  # the sample covers no handwritten rows
-                tool_problem("models", node.data_dir, "rebuild", "books.v1")
 
         deployment, old = self.deployment, " ".join(self.deployment.plan.features)
         deployment.fold = 0 if change.endswith("_fold") else 1

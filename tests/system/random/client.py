@@ -14,6 +14,7 @@ from tests.system.random.node import Node
 from tests.system.random.report import SESSION_S
 
 RETRIABLE = (0, 429, 503, 504)
+KEY_EXPIRED = "idempotency-key-expired"
 ROUTES = {"view": "/wallets/{wallet}", "book": "/books/{wallet}", "table": "/tables/{wallet}",
           "statement": "/statements/{wallet}?owner={caller}&client_id={client}",
           "history": "/wallets/{wallet}/history?limit=20", "list": "/wallets?sort=-total,owner&limit=6",
@@ -100,6 +101,11 @@ class Client:
             self.send(write, node or self.deployment.balance())
         return str(write) if write.result == "unknown" else ""
 
+    def unexpired(self, write: Write, node: Node) -> str:
+        """Retries an acknowledged write, and describes the response unless its key has expired."""
+        response = self.send(write, node)
+        return "" if KEY_EXPIRED in str(response) else f"the retry of {write} gets {response}"
+
     def execute(self, verb: str, wallet: str, node: Node | None = None, **body: Any) -> Write:
         """Sends a write as staff until it has a result."""
         write = self.new_write("staff", verb, wallet, **body)
@@ -157,6 +163,8 @@ class Client:
                 "headers": {"Idempotency-Key": write.entry} | ({"If-Match": write.etag} if write.etag else {})}
 
     def _record(self, write: Write, status: int, response: str, token: str | None) -> None:
+        if KEY_EXPIRED in response and write.result in ("acknowledged", "optional"):
+            return
         is_forbidden = not all(self.history.may_use(write.caller, wallet) for wallet, _ in write.parts())
         is_expected = {202: True, 403: is_forbidden, 409: write.body.get("reject"), 412: write.etag}.get(status)
         if status not in RETRIABLE and not is_expected:

@@ -55,7 +55,7 @@ ACTIONS = RELEASES | MISTAKES | REPOSITORY_RESTORES | REPOSITORY_MISHAPS | {
     "back_up": "", "restore": "", "sweep": "erasure", "rebuild_models": "", "rebuild_tables": "postgres",
     "restore_database": "postgres", "restart": "", "lose_directory": "peers",
     "grow": "replicated", "shrink": "repairs", "replace_volumes": "replicated", "small_volumes": "copies",
-    "damage_replica": "replicated", "migrate_log": "single_log",
+    "damage_replica": "replicated", "migrate_log": "single_log", "late_retry": "single",
 }
 # A plan has the tag on the left if it has one of those on the right.
 IMPLIED = {

@@ -98,6 +98,8 @@ struct Server::Impl {
 
   absl::Status Listen();
   void Accept();
+  void AcceptWaiting();
+  void PassOn(internal::Shard& shard, internal::Socket socket);
   void OnAccept(internal::Shard& shard, const boost::system::error_code& error, internal::Socket socket);
 };
 
@@ -113,6 +115,7 @@ absl::Status Server::Impl::Listen() {
   if (acceptor->set_option(Tcp::acceptor::reuse_address(true), error)) return failed("reuse_address");
   if (acceptor->bind(endpoint, error)) return failed("bind");
   if (acceptor->listen(asio::socket_base::max_listen_connections, error)) return failed("listen");
+  if (acceptor->non_blocking(true, error)) return failed("non_blocking");
   endpoint = acceptor->local_endpoint(error);
   return error ? failed("local_endpoint") : absl::OkStatus();
 }
@@ -125,14 +128,29 @@ void Server::Impl::Accept() {
                          });
 }
 
+// A saturated thread gets here seldom, and connections in the backlog would wait instead of being refused. It takes at
+// most half of its limit, so that the new ones do not evict each other before they are read.
+void Server::Impl::AcceptWaiting() {
+  const std::size_t limit = std::min(options.connections_max, shards.front()->budgets().files->limit());
+  for (std::size_t accepted = 1; accepted < limit / 2 / shards.size(); ++accepted) {
+    internal::Shard& shard = *shards[next_shard % shards.size()];
+    internal::Socket socket(shard.context());
+    if (boost::system::error_code error; acceptor->accept(socket, error)) return;
+    ++next_shard;
+    PassOn(shard, std::move(socket));
+  }
+}
+
+void Server::Impl::PassOn(internal::Shard& shard, internal::Socket socket) {
+  if (&shard == shards.front().get()) return shard.Adopt(std::move(socket));
+  asio::post(shard.context(), [&shard, socket = std::move(socket)]() mutable { shard.Adopt(std::move(socket)); });
+}
+
 void Server::Impl::OnAccept(internal::Shard& shard, const boost::system::error_code& error, internal::Socket socket) {
   if (!acceptor->is_open()) return;
   if (!error) {
-    if (&shard == shards.front().get()) {
-      shard.Adopt(std::move(socket));
-    } else {
-      asio::post(shard.context(), [&shard, socket = std::move(socket)]() mutable { shard.Adopt(std::move(socket)); });
-    }
+    PassOn(shard, std::move(socket));
+    AcceptWaiting();
     return Accept();
   }
   if (error != asio::error::connection_aborted) {

@@ -11,7 +11,7 @@ namespace {
 
 constexpr absl::Duration kLoadWindow = absl::Milliseconds(100);
 constexpr std::int64_t kHelpMs = 500;
-constexpr int kEventsPerDeferred = 512;  // so that a flood of refusals cannot stop the methods
+constexpr int kEventsPerDeferred = 64;  // so that a flood of refusals cannot stop the methods
 
 }  // namespace
 

@@ -182,8 +182,8 @@ class App {
   template <class P, class M>
   App& View(std::string_view path);
 
-  // Adds a route that lists the rows of type M in P's read model, page by page. If the path has variables, it lists only
-  // the rows whose keys start with their KeyPrefix.
+  // Adds a route that lists the rows of type M in P's read model, page by page. If the path has variables, it lists
+  // only the rows whose keys start with their KeyPrefix.
   template <class P, class M>
   App& List(std::string_view path);
 

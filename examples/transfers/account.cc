@@ -90,11 +90,17 @@ Account::Decision Account::Decide(const State& state, const v1::Open& command, c
   if (!cap) reject.violations.push_back({"/net_debit_cap", "NOT_AN_AMOUNT", "is not an amount like 1000.00"});
   if (command.endpoint().empty()) reject.violations.push_back({"/endpoint", "REQUIRED", "is empty"});
   if (!reject.violations.empty()) return reject;
-  const std::string_view key = context.stream.key();
-  const std::size_t dot = key.rfind('.');
-  if (!state.has_opened() && (dot == std::string_view::npos || !DecimalsOf(key.substr(dot + 1)))) {
-    reject.message = "An account's id must end with a current ISO 4217 code, as in alpha.USD.";
-    return reject;
+  if (!state.has_opened()) {
+    const std::string_view key = context.stream.key();
+    const std::string_view currency = key.substr(std::min(key.rfind('.'), key.size() - 1) + 1);
+    if (!DecimalsOf(currency)) {
+      reject.message = "An account's id must end with a current ISO 4217 code, as in alpha.USD.";
+      return reject;
+    }
+    if (std::optional<std::string> why = WhyNotPayable(*cap, currency)) {
+      reject.message = *std::move(why);
+      return reject;
+    }
   }
   v1::Opened opened;
   opened.set_net_debit_cap(*cap);

@@ -71,6 +71,14 @@ void Fail(Pending& pending, const absl::Status& status) {
 // An error that depends on the state of a transfer goes to the sender as a callback. The response has all other errors,
 // and also this one if the sender has no address.
 void Refuse(Pending& pending, const http::Problem& problem, Error::Code code) {
+  if (code == Error::TRANSFER_UNKNOWN) {
+    const auto fault = pending.spellings.FaultIfNew(pending.id);
+    if (!fault.ok()) return Fail(pending, fault.status());
+    if (const std::optional<v1::Fault>& misspelt = *fault) {
+      return pending.responder.Send(
+          http::Response(StatusCode::kBadRequest, http::kJson, ErrorBody(misspelt->code(), misspelt->description())));
+    }
+  }
   const std::string body = ErrorBody(code, problem.detail);
   const bool is_conflict = problem.status == StatusCode::kConflict;
   if (is_conflict || code == Error::TRANSFER_UNKNOWN) {
@@ -194,10 +202,6 @@ void TakeQuery(const http::Request& request, Pending pending) {
     pending.responder.Send(http::Response(pending.accepted));
     return pending.callbacks.SendState(reader.sender(), reader.id(), found->state);
   }
-  const auto fault = pending.spellings.FaultIfNew(reader.id());
-  if (!fault.ok()) return Fail(pending, fault.status());
-  if (fault->has_value())
-    return Refuse(pending, http::Problem(StatusCode::kBadRequest, (*fault)->description()), (*fault)->code());
   if (const daybook::Reject unknown = RejectUnknown(reader.id()); CodeOf(unknown) != Error::TRANSFER_UNKNOWN)
     return Refuse(pending, http::ProblemOf(unknown), CodeOf(unknown));
   // A payer may take "not found" as final, and this instance's copy of the log may be behind. So the instance that

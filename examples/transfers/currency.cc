@@ -26,7 +26,7 @@ int IsoDecimals(const std::string& code, int displayed) {
 }
 
 daybook::StringMap<int> ReadCurrencies() {
-  daybook::StringMap<int> decimals = {{"XCG", 2}, {"ZWG", 2}};  // newer than Debian 12's ICU
+  daybook::StringMap<int> decimals;
   UErrorCode error = U_ZERO_ERROR;
   const icu::LocalUEnumerationPointer codes(ucurr_openISOCurrencies(UCURR_NON_DEPRECATED, &error));
   while (const char* const next = uenum_next(codes.getAlias(), nullptr, &error)) {
@@ -35,6 +35,9 @@ daybook::StringMap<int> ReadCurrencies() {
     decimals[code] = IsoDecimals(code, ucurr_getDefaultFractionDigits(wide.c_str(), &error));
   }
   DAYBOOK_CHECK(error <= U_ZERO_ERROR, "ICU has its currency data");
+  // Where Debian 12's ICU differs from ISO 4217's current list.
+  for (const char* const code : {"SVC", "XAD", "XCG", "ZWG"}) decimals[code] = 2;
+  for (const char* const code : {"ANG", "BGN", "CUC", "HRK", "SLL", "ZWL"}) decimals.erase(code);
   return decimals;
 }
 

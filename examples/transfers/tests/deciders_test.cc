@@ -44,7 +44,9 @@ TEST(MoneyTest, CurrenciesHaveTheDecimalsOfIso4217) {
   const std::map<std::string, int> wanted = {{"USD", 2}, {"JPY", 0}, {"XOF", 0}, {"BHD", 3}, {"CLF", 4}, {"CNH", 2},
                                              {"IQD", 3}, {"RSD", 2}, {"IDR", 2}, {"XCD", 2}, {"ZWG", 2}, {"XAU", 4}};
   for (const auto& [code, decimals] : wanted) EXPECT_EQ(DecimalsOf(code), decimals) << code;
-  for (const char* const code : {"EUO", "RMB", "DEM", "usd", ""}) EXPECT_EQ(DecimalsOf(code), std::nullopt) << code;
+  for (const char* const code : {"EUO", "RMB", "DEM", "HRK", "BGN", "usd", ""})
+    EXPECT_EQ(DecimalsOf(code), std::nullopt) << code;
+  EXPECT_EQ(DecimalsOf("SVC"), 2);
 }
 
 TEST(TransferSpec, OnlyANewTransferMustFitItsCurrencyAndHaveTheCanonicalId) {
@@ -217,6 +219,7 @@ TEST(AccountSpec, OpensWithAnAmountAndAnAddress) {
   AccountSpec().On("alpha.USD").When(open).Then(Opened(10'005'000)).ThenRetryIsUnchanged();
   for (const char* const key : {"alpha.EUO", "alpha.usd", "USD"})
     AccountSpec().On(key).When(open).ThenRejected(Code::kInvalidArgument, "ACCOUNT_NOT_VALID");
+  AccountSpec().On("alpha.JPY").When(open).ThenRejected(Code::kInvalidArgument, "ACCOUNT_NOT_VALID");
   AccountSpec().On("alpha.EUO").Given(Opened(1)).When(open).Then(Opened(10'005'000));
   AccountSpec()
       .When(v1::Open())

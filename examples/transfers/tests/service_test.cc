@@ -267,6 +267,8 @@ TEST_P(TransfersTest, AnIdThatWasPaidInAnotherSpellingIsNotPaidAgain) {
   for (const std::string& asked : {id, std::string("T9")}) {
     EXPECT_THAT(client_->Get("/transfers/" + asked, {{"FSPIOP-Source", "alpha"}})->body, HasSubstr("3101"));
   }
+  EXPECT_EQ(Fulfil(id), 400);
+  EXPECT_THAT(last_, HasSubstr("exists under another spelling"));
 }
 
 TEST_P(TransfersTest, ThePayersLimitHolds) {

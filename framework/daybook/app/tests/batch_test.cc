@@ -194,6 +194,13 @@ TEST(BatchTest, ListsALimitedNumberOfErrors) {
   EXPECT_EQ(errors(300'000).size(), 1U);
 }
 
+TEST(BatchTest, AnErrorAtAHugeFieldNameKeepsItsCode) {
+  BatchedService service;
+  const json::array writes(1, Write("POST", "/clients/ACME/parcels", {{std::string(100'000, 'x'), 1}},
+                                    {{"Idempotency-Key", "1"}}));
+  EXPECT_EQ(service.Responses(writes, {})[0].at("body").at("errors").at(0).at("code"), "UNKNOWN_FIELD");
+}
+
 TEST(BatchTest, CountsAsItsWritesAgainstTheCallersLimit) {
   Settings settings;
   settings.edges.admission.requests_per_second_max = 0.001;

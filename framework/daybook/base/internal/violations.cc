@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::size_t kViolationsMax = 100;
 constexpr std::size_t kViolationsBytesMax = std::size_t{64} * 1024;
+constexpr std::size_t kPointerBytesMax = 4096;
 constexpr std::string_view kTooManyErrors = "TOO_MANY_ERRORS";
 
 }  // namespace
@@ -15,6 +16,8 @@ constexpr std::string_view kTooManyErrors = "TOO_MANY_ERRORS";
 void AddViolation(std::vector<Violation>& list, std::string_view pointer, std::string_view code,
                   std::string_view detail) {
   if (!list.empty() && list.back().code == kTooManyErrors) return;
+  // A pointer can repeat a field name of any length. Its parent's pointer still leads to the place.
+  if (pointer.size() > kPointerBytesMax) pointer = pointer.substr(0, pointer.rfind('/', kPointerBytesMax));
   std::size_t bytes = pointer.size() + code.size() + detail.size();
   for (const Violation& one : list) bytes += one.pointer.size() + one.code.size() + one.detail.size();
   if (list.size() < kViolationsMax && bytes <= kViolationsBytesMax) {

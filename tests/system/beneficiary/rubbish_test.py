@@ -192,22 +192,21 @@ class RubbishTest(unittest.TestCase):
 
     def test_a_dead_letter_of_a_file_can_be_resent_and_corrected(self):
         with gzip.open(FIXTURES / "sample" / "records.ndjson.gz") as file:
-            good = file.read().splitlines()
-        at = next(i for i, line in enumerate(good) if b"bos.public.clients_client" in line)
-        bad = json.dumps({**json.loads(good[at]), "value": "{"}).encode()
+            good = next(line for line in file.read().splitlines() if b"bos.public.clients_client" in line)
+        bad = json.dumps({**json.loads(good), "value": "{"}).encode()
 
         def letters(service):
             listed = json.loads(service.request("GET", "/dead-letters", edge="admin")[2])["letters"]
             return [letter for letter in listed if "clients_client" in letter["record"]]
 
-        with self.start(f"--bos_records={self.records('bad', good[:at] + [bad])}", "--bos_instance=uk") as service:
+        with self.start(f"--bos_records={self.records('bad', [bad])}", "--bos_instance=uk") as service:
             (first,) = letters(service)
             self.assertEqual(service.request("POST", f"/dead-letters/{first['id']}:resend", edge="admin")[0], 200)
             (second,) = letters(service)  # it has failed again
             self.assertNotEqual(second["id"], first["id"])
             self.assertEqual(second["record"], first["record"])
             self.assertEqual(service.stop(), 0)
-        with self.start(f"--bos_records={self.records('good', good[:at + 1])}", "--bos_instance=uk") as service:
+        with self.start(f"--bos_records={self.records('good', [good])}", "--bos_instance=uk") as service:
             self.assertEqual(letters(service), [])
             self.assertEqual(service.wait_line("recorded changes were read")["applied"], 1)
 

@@ -1,6 +1,6 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(Daybook VERSION 0.6.0 LANGUAGES CXX
-        DESCRIPTION "Event-sourced aggregates for C++20")
+        DESCRIPTION "Event-sourced aggregates for C++23")
 
 option(DAYBOOK_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(DAYBOOK_BUILD_EXAMPLES "Build the Beneficiary service" ${PROJECT_IS_TOP_LEVEL})

@@ -25,6 +25,6 @@ list(JOIN daybook_dev_depends ", " CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libdaybook-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SHLIBDEPS OFF)
-set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "Framework for event-sourced services in C++20
+set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "Framework for event-sourced services in C++23
  It has Daybook's static libraries, headers, .proto files and CMake package.
  The command 'daybook new' creates a project that uses them.")

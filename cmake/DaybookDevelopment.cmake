@@ -46,7 +46,7 @@ function(daybook_separate_edited list_file)
 endfunction()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # Clang refuses precompiled headers that differ from the source in whether they are optimised.
+  # Clang refuses precompiled headers of another optimisation level.
   daybook_precompile(daybook_optimised_headers OPTIONS -O1)
   foreach(target IN LISTS daybook_optimised_targets)
     if(TARGET ${target})

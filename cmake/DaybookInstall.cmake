@@ -99,7 +99,7 @@ write_basic_package_version_file(${PROJECT_BINARY_DIR}/package/DaybookConfigVers
 install(FILES ${PROJECT_BINARY_DIR}/package/DaybookConfig.cmake ${PROJECT_BINARY_DIR}/package/DaybookConfigVersion.cmake
               ${CMAKE_CURRENT_LIST_DIR}/DaybookAllocator.cmake ${CMAKE_CURRENT_LIST_DIR}/DaybookProto.cmake
               ${CMAKE_CURRENT_LIST_DIR}/FindRdKafka.cmake ${CMAKE_CURRENT_LIST_DIR}/Findre2.cmake
-              ${CMAKE_CURRENT_LIST_DIR}/Findutf8proc.cmake
+              ${CMAKE_CURRENT_LIST_DIR}/DaybookCompiler.cmake ${CMAKE_CURRENT_LIST_DIR}/Findutf8proc.cmake
               ${CMAKE_CURRENT_LIST_DIR}/Findavro.cmake
               ${CMAKE_CURRENT_LIST_DIR}/Findxxhash.cmake ${CMAKE_CURRENT_LIST_DIR}/DaybookProgram.cmake
         DESTINATION ${daybook_cmake_dir})

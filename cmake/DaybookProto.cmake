@@ -64,7 +64,7 @@ function(daybook_add_protos target)
 
   add_library(${target} STATIC ${generated})
   target_include_directories(${target} SYSTEM PUBLIC "$<BUILD_INTERFACE:${out}>")
-  target_compile_features(${target} PUBLIC cxx_std_20)
+  target_compile_features(${target} PUBLIC cxx_std_23)
   target_link_libraries(${target} PUBLIC protobuf::libprotobuf ${arg_DEPS})
   if(arg_GRPC)
     target_link_libraries(${target} PUBLIC gRPC::grpc++)

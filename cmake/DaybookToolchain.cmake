@@ -1,7 +1,8 @@
 # Compiler, cache and linker settings shared by every target of this build.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are no modules, and scanned sources stay out of unity builds
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
 set(daybook_is_dev_build FALSE)
@@ -34,8 +35,9 @@ if(PROJECT_IS_TOP_LEVEL)
     # GCC frees memory while it compiles where it could go on: 3 % of the time for at most 150 MB.
     add_compile_options("SHELL:--param ggc-min-heapsize=1000000")
   endif()
-  find_program(DAYBOOK_MOLD mold)
-  if(DAYBOOK_MOLD AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)  # mold 2.40 cannot parse GCC 16's linker scripts
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=mold DAYBOOK_HAS_MOLD)  # some versions cannot parse GCC's linker scripts
+  if(DAYBOOK_HAS_MOLD)
     # mold takes an object out of an archive for any inline function that a shared library lacks, and then the program
     # has that object's settings too. With the standard library in front it finds those functions there.
     add_link_options(-fuse-ld=mold -lstdc++)
@@ -84,8 +86,6 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   target_compile_options(daybook_warnings INTERFACE -Wthread-safety)
 else()
-  # GCC 12 sees overlapping copies in its own std::string where there are none (its bug 105651).
-  target_compile_options(daybook_warnings INTERFACE -Wno-restrict)
   if(CMAKE_UNITY_BUILD)
     # What a source keeps to itself is then, to GCC, in a file that another includes.
     target_compile_options(daybook_warnings INTERFACE -Wno-subobject-linkage)

@@ -25,7 +25,7 @@ werror_for() {
 other_compiler_for() {
   if [[ $deps == conda ]]; then
     echo "$CXX"
-  elif [[ $1 =~ $development_presets ]] && ! { is_ci_system && command -v clang++ >/dev/null; }; then
+  elif [[ $1 =~ $development_presets ]] && ! { is_ci_system && command -v clang++-22 >/dev/null; }; then
     echo g++
   fi
 }
@@ -36,7 +36,7 @@ needs_fresh_cache() {
   if [[ $deps == conda ]]; then
     [[ $(cached "$1" CMAKE_TOOLCHAIN_FILE) != "$CMAKE_TOOLCHAIN_FILE" ]]
   else
-    [[ $1 =~ $development_presets && /$(cached "$1" CMAKE_CXX_COMPILER) != */"${2:-clang++}" ]]
+    [[ $1 =~ $development_presets && /$(cached "$1" CMAKE_CXX_COMPILER) != */"${2:-clang++-22}" ]]
   fi
 }
 

@@ -42,7 +42,7 @@ install_packages() {
 install_with_linters() {
   if [[ $deps == system ]]; then
     if ! apt-cache show clang >/dev/null 2>&1; then install_packages "$@"; fi  # without package lists: fetches them
-    if apt-cache show clang-format-14 2>/dev/null | grep '^Filename:' >/dev/null; then set -- "$@" lint; fi
+    if apt-cache show clang-format-22 2>/dev/null | grep '^Filename:' >/dev/null; then set -- "$@" lint; fi
   fi
   install_packages "$@"
 }

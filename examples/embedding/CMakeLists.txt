@@ -1,5 +1,5 @@
 # The host of docs/guides/embedding.md. It is a project of its own, which uses an installed Daybook.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(Shop LANGUAGES CXX)
 
 if(PROJECT_IS_TOP_LEVEL)

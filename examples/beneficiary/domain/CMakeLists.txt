@@ -17,7 +17,7 @@ add_library(beneficiary_domain STATIC
   internal/explain.cc internal/fields.cc internal/losses.cc internal/masking.cc internal/normalise.cc
   internal/write_notes.cc ${rules})
 add_library(beneficiary::domain ALIAS beneficiary_domain)
-target_compile_features(beneficiary_domain PUBLIC cxx_std_20)
+target_compile_features(beneficiary_domain PUBLIC cxx_std_23)
 target_include_directories(beneficiary_domain PUBLIC ${PROJECT_SOURCE_DIR}/examples)
 target_include_directories(beneficiary_domain PRIVATE ${gen})
 target_link_libraries(beneficiary_domain PUBLIC daybook::core beneficiary::proto PRIVATE daybook_warnings)

@@ -6,7 +6,7 @@ add_library(beneficiary_read_models STATIC
   internal/iban_set.cc internal/list_filter.cc internal/list_rows.cc internal/list_v1_rows.cc internal/row_counts.cc
   internal/text.cc)
 add_library(beneficiary::read_models ALIAS beneficiary_read_models)
-target_compile_features(beneficiary_read_models PUBLIC cxx_std_20)
+target_compile_features(beneficiary_read_models PUBLIC cxx_std_23)
 target_include_directories(beneficiary_read_models PUBLIC ${PROJECT_SOURCE_DIR}/examples)
 target_link_libraries(beneficiary_read_models
   PUBLIC daybook::projection beneficiary::domain beneficiary::proto

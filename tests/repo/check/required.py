@@ -36,7 +36,7 @@ def select(scope: Scope, candidates: Sequence[Candidate], limit: int) -> tuple[l
 
 
 def lint(scope: Scope) -> Plan:
-    yield Task("format", [Step(["./dev", "fmt", "--check"])], missing=missing_llvm("clang-format-14"))
+    yield Task("format", [Step(["./dev", "fmt", "--check"])], missing=missing_llvm("clang-format-22"))
     yield Task("layers and rules", [Step(python("-m", "tests.repo.lint.lint"))])
     yield Task("ruff and mypy", [Step(python("-m", "tests.repo.lint.new_files", "--python"))])
     scope.configure("release")

@@ -90,7 +90,7 @@ class SampleProjectTest(unittest.TestCase):
 
     def add_tools(self):
         self.write("build/bin/micromamba", FAKE_MICROMAMBA).chmod(0o755)
-        for name in ("clang-format-14", "clang-tidy-14"):
+        for name in ("clang-format-22", "clang-tidy-22"):
             self.write(f"build/bin/{name}", "#!/bin/sh\n").chmod(0o755)
         for name in TOOLS:
             (self.root / "build/bin" / name).symlink_to(shutil.which(name))

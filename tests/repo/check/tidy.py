@@ -16,7 +16,7 @@ from tests.repo.check.changes import Candidate
 from tests.repo.check.targets import Target
 from tests.repo.lint import new_files
 
-PROGRAM = "clang-tidy-14"
+PROGRAM = "clang-tidy-22"
 SETTINGS = ".clang-tidy"
 DIAGNOSTIC = re.compile(r"^(\S+?):\d+:\d+: (warning|error): ", re.MULTILINE)
 

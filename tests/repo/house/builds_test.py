@@ -10,7 +10,7 @@ import unittest
 
 from tests import ROOT
 
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(Sample LANGUAGES CXX)
 include(cmake/DaybookToolchain.cmake)
 include(cmake/DaybookHeaders.cmake)

@@ -289,9 +289,9 @@ class ChecksTest(SampleProjectTest):
         self.assertRegex(output, r"store/code.cc:2:\d+: error: too many arguments")
         self.assertIn("failed tests: Debian 13's RocksDB, current libraries", output)
 
-    @unittest.skipUnless(shutil.which("clang-tidy-14"), "clang-tidy-14 is not installed")
+    @unittest.skipUnless(shutil.which("clang-tidy-22"), "clang-tidy-22 is not installed")
     def test_clang_tidy_reports_new_files_and_every_compiler_error(self):
-        self.write("build/bin/clang-tidy-14", f'#!/bin/sh\nexec {shutil.which("clang-tidy-14")} "$@"\n')
+        self.write("build/bin/clang-tidy-22", f'#!/bin/sh\nexec {shutil.which("clang-tidy-22")} "$@"\n')
         self.write("framework/daybook/app/code.cc", '#include "daybook/app/new.h"\n#include "daybook/app/old.h"\n')
         for old, new, found in ((IMPLICIT.format("Old"), IMPLICIT.format("New"), ["new.h"]),
                                 ("Unknown value;\n", IMPLICIT.format("New"), ["old.h"]),
@@ -302,9 +302,9 @@ class ChecksTest(SampleProjectTest):
             self.assertEqual((code, re.findall(r"app/(\w+\.h):\d+:\d+: ", output)), (len(found), found), output)
             self.assertIn("[1/1] clang-tidy of app: ", output)
 
-    @unittest.skipUnless(shutil.which("clang-tidy-14"), "clang-tidy-14 is not installed")
+    @unittest.skipUnless(shutil.which("clang-tidy-22"), "clang-tidy-22 is not installed")
     def test_the_analyzer_follows_paths_in_each_new_source_and_header(self):
-        self.write("build/bin/clang-tidy-14", f'#!/bin/sh\nexec {shutil.which("clang-tidy-14")} "$@"\n')
+        self.write("build/bin/clang-tidy-22", f'#!/bin/sh\nexec {shutil.which("clang-tidy-22")} "$@"\n')
         analyze = (sys.executable, "-m", "tests.repo.check.analyzer", "framework/daybook/app")
         self.assertEqual(self.run_program(*analyze)[0], 0)
         for name, included in (("code.cc", "first.h"), ("first.h", "old.h"), ("old.h", "second.h"), ("second.h", ""),

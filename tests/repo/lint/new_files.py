@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the files that are newer than these linters: C++ with clang-tidy-14, Python with ruff and mypy.
+"""Checks the files that are newer than these linters: C++ with clang-tidy-22, Python with ruff and mypy.
 
 usage: new_files.py [FILE…]          without FILE: every new file that git knows or does not ignore
        new_files.py --python         only the Python files
@@ -124,7 +124,7 @@ def mark_of(path: str, options: list[str]) -> pathlib.Path | None:
     """The file that is there if nothing was found in the same text with the same headers; None if it does not compile.
 
     Next to the compiler's cache, so that a new clone finds it too."""
-    whole = subprocess.run(["clang++", "-E", "-P", "-xc++", *options, path], cwd=ROOT, capture_output=True, check=False)
+    whole = subprocess.run(["clang++-22", "-E", "-P", "-xc++", *options, path], cwd=ROOT, capture_output=True, check=False)
     if whole.returncode != 0:
         return None
     parts = [path.encode(), (ROOT / path).read_bytes(), whole.stdout, (ROOT / ".clang-tidy").read_bytes()]
@@ -137,7 +137,7 @@ def tidy(path: str, options: list[str]) -> str:
     if mark is not None and mark.is_file():
         return ""
     checks = ["--checks=-clang-analyzer-*"] if is_test(path) else []
-    found = run(["clang-tidy-14", "--quiet", "--warnings-as-errors=*", "--header-filter=^$", *checks, path,
+    found = run(["clang-tidy-22", "--quiet", "--warnings-as-errors=*", "--header-filter=^$", *checks, path,
                  "--", "-xc++", *options, *ANALYZER_OPTIONS])
     if found.returncode == 0:
         if mark is not None:
@@ -159,7 +159,7 @@ def check_cpp(paths: list[str], until: float) -> Iterator[str | None]:
     """For each file: what was found, which may be empty; or None if it was skipped."""
     if not paths:
         return
-    if not shutil.which("clang-tidy-14"):
+    if not shutil.which("clang-tidy-22"):
         yield from (None for _ in paths)
         return
     paths = newest_first(paths)
@@ -254,7 +254,7 @@ def main(arguments: list[str]) -> int:
     for text in findings:
         print(text)
     skipped = results.count(None)
-    why = "the time was over" if shutil.which("clang-tidy-14") else "clang-tidy-14 is not installed"
+    why = "the time was over" if shutil.which("clang-tidy-22") else "clang-tidy-22 is not installed"
     late = f"{skipped} skipped because {why}, " if skipped else ""
     print(f"new files: {len(new) - skipped} checked, {late}{len(files) - len(new)} older ones exempt: "
           + ("nothing found" if not findings else "correct what is named above; where a linter is wrong, say why in "

@@ -13,7 +13,7 @@ from unittest import mock
 
 from tests.repo.lint import new_files
 
-needs_clang_tidy = unittest.skipUnless(shutil.which("clang-tidy-14"), "clang-tidy-14 is not installed")
+needs_clang_tidy = unittest.skipUnless(shutil.which("clang-tidy-22"), "clang-tidy-22 is not installed")
 
 USE_AFTER_MOVE = """#include <string>
 #include <utility>
@@ -140,7 +140,7 @@ class OrderTest(unittest.TestCase):
         with (mock.patch.object(new_files, "files_named", lambda _: ["new.cc"]),
               mock.patch("shutil.which", lambda _: None), contextlib.redirect_stdout(output)):
             self.assertEqual(new_files.main([]), 0)
-        self.assertIn("0 checked, 1 skipped because clang-tidy-14 is not installed", output.getvalue())
+        self.assertIn("0 checked, 1 skipped because clang-tidy-22 is not installed", output.getvalue())
 
 
 class ExemptTest(unittest.TestCase):

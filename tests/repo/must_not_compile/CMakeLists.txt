@@ -2,7 +2,7 @@
 if(DAYBOOK_SANITIZE)
   return()
 endif()
-foreach(compiler gcc=g++ clang=clang++)
+foreach(compiler gcc=g++ clang=clang++-22)
   string(REGEX REPLACE "=.*" "" family ${compiler})
   add_test(NAME must_not_compile.${family}
            COMMAND ${daybook_python} tests.repo.must_not_compile.must_not_compile_test

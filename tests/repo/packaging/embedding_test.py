@@ -127,7 +127,7 @@ class SubdirectoryTest(unittest.TestCase):
         project = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (project / "main.cc").touch()
         (project / "CMakeLists.txt").write_text(
-            "cmake_minimum_required(VERSION 3.25)\nproject(Host LANGUAGES CXX)\nset(DAYBOOK_GOOGLE_RPC own_rpc)\n"
+            "cmake_minimum_required(VERSION 4.4)\nproject(Host LANGUAGES CXX)\nset(DAYBOOK_GOOGLE_RPC own_rpc)\n"
             f'add_subdirectory("{ARGS.source}" daybook)\nadd_library(own_rpc STATIC main.cc)\n'
             "add_executable(host main.cc)\ntarget_link_libraries(host PRIVATE daybook::app)\n", "utf-8")
         run("cmake", "-G", "Ninja", "-S", project, "-B", project / "build", f"-DCMAKE_CXX_COMPILER={ARGS.compiler}")

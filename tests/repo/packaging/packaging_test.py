@@ -152,7 +152,7 @@ class PackagingTest(ProjectTest):
     def test_an_untested_rocksdb_needs_an_explicit_option(self):
         def check(version, *options):
             script = self.work / "rocksdb.cmake"
-            script.write_text("cmake_minimum_required(VERSION 3.25)\n"
+            script.write_text("cmake_minimum_required(VERSION 4.4)\n"
                               f'include("{ARGS.source}/cmake/DaybookRocksDB.cmake")\n'
                               f'daybook_check_rocksdb_version("{version}")\n', "utf-8")
             result = run("cmake", *options, "-P", script, check=False)
@@ -175,7 +175,7 @@ class PackagingTest(ProjectTest):
             "set(RocksDB_VERSION 10.4.2)\nadd_library(RocksDB::rocksdb-shared INTERFACE IMPORTED)\n", "utf-8")
         (project / "main.cc").write_text("int main() {}\n", "utf-8")
         (project / "CMakeLists.txt").write_text(
-            "cmake_minimum_required(VERSION 3.25)\nproject(Untested LANGUAGES CXX)\n"
+            "cmake_minimum_required(VERSION 4.4)\nproject(Untested LANGUAGES CXX)\n"
             f'add_subdirectory("{ARGS.source}" daybook EXCLUDE_FROM_ALL)\n'
             "add_executable(untested main.cc)\ntarget_link_libraries(untested PRIVATE daybook::${COMPONENT})\n",
             "utf-8")
@@ -190,7 +190,7 @@ class PackagingTest(ProjectTest):
         project.mkdir(exist_ok=True)
         (project / "main.cc").write_text("int main() {}\n", "utf-8")
         (project / "CMakeLists.txt").write_text(
-            "cmake_minimum_required(VERSION 3.25)\nproject(Allocator LANGUAGES CXX)\n"
+            "cmake_minimum_required(VERSION 4.4)\nproject(Allocator LANGUAGES CXX)\n"
             "find_package(Daybook CONFIG REQUIRED COMPONENTS core)\n"
             "add_executable(program main.cc)\ndaybook_use_jemalloc(program)\n"
             "add_library(checks INTERFACE)\ntarget_link_options(checks INTERFACE ${CHECKS})\n"

@@ -12,7 +12,7 @@ target_link_libraries(random_bank PRIVATE daybook_warnings daybook::auth daybook
 target_include_directories(random_bank PRIVATE ${PROJECT_SOURCE_DIR})
 daybook_test_code(random_bank)
 add_library(random_machine MODULE service/machine.cc)
-target_compile_features(random_machine PRIVATE cxx_std_20)
+target_compile_features(random_machine PRIVATE cxx_std_23)
 target_link_libraries(random_machine PRIVATE daybook_warnings ${CMAKE_DL_LIBS})
 add_dependencies(random_bank random_machine daybook_tool sst_dump)
 

@@ -1,5 +1,5 @@
 # Accounts and their invoices: a service of its own on an installed Daybook.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(Billing LANGUAGES CXX)
 
 find_package(Daybook 0.1 CONFIG REQUIRED COMPONENTS app testing http_testing testing_store)

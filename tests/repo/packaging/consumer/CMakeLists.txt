@@ -1,5 +1,5 @@
 # A project of a user: it has nothing but an installed Daybook.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(Consumer LANGUAGES CXX)
 
 find_package(Daybook 0.1 CONFIG REQUIRED COMPONENTS core rocks runtime testing)

@@ -1,5 +1,5 @@
 # The kernel alone: no other package may be needed, which the test makes sure of by disabling them.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(CoreOnly LANGUAGES CXX)
 
 find_package(Daybook CONFIG REQUIRED COMPONENTS ${COMPONENTS})

@@ -1,5 +1,5 @@
 # A project of a user that takes Daybook in as a subdirectory, from DAYBOOK_SOURCE_DIR.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(Subdirectory LANGUAGES CXX)
 
 add_subdirectory(${DAYBOOK_SOURCE_DIR} daybook EXCLUDE_FROM_ALL)

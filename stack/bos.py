@@ -56,7 +56,7 @@ class Bos(Component):
 
     def environment(self):
         return {"BOS_DATABASE_HOST": HOST, "BOS_DATABASE_PORT": str(self.postgres.port), "BOS_DATABASE_USER": USER,
-                "BOS_DATABASE_NAME": self.database, "PYTHONDONTWRITEBYTECODE": "1", "PYTHONUTF8": "1"}
+                "BOS_DATABASE_NAME": self.database, "PYTHONDONTWRITEBYTECODE": "1"}
 
     def prepare(self):
         self.directory.mkdir(parents=True, exist_ok=True)
@@ -69,7 +69,7 @@ class Bos(Component):
         return [self.binaries() / "gunicorn", "bos.wsgi", "--chdir", APPLICATION, "--bind", f"{HOST}:{self.port}",
                 "--workers", str(self.workers), "--worker-class", "gthread", "--threads", str(self.threads),
                 "--keep-alive", str(self.idle_seconds), "--timeout", str(self.silence_seconds),
-                "--worker-tmp-dir", "/dev/shm"]
+                "--worker-tmp-dir", "/dev/shm", "--no-control-socket"]  # all instances would share one socket
 
     def is_ready(self):
         """It accepts connections before it can answer. After a restart of the database each of its threads finds out

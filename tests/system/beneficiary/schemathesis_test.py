@@ -2,7 +2,7 @@
 
     schemathesis_test.py BINARY VENV_DIR [--seed N] [--seconds 120]
 
-VENV_DIR gets a virtual environment with schemathesis_requirements.txt, once, and again when that file changes.
+VENV_DIR gets a virtual environment with schemathesis_requirements.txt, once, and again when that file or Python changes.
 """
 
 import argparse
@@ -27,7 +27,7 @@ def prepare(venv):
     """Installs what schemathesis_requirements.txt pins, unless it is there."""
     requirements = pathlib.Path(__file__).with_name("schemathesis_requirements.txt")
     with open(requirements, "rb") as file:
-        wanted = hashlib.sha256(file.read()).hexdigest()
+        wanted = hashlib.sha256(file.read() + sys.version.encode()).hexdigest()
     stamp = os.path.join(venv, "requirements.sha256")
     if os.path.exists(stamp):
         with open(stamp) as file:

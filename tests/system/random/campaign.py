@@ -84,7 +84,8 @@ def shrink_failure(failure: Result, folder: pathlib.Path, options: Options) -> N
 
 def run_all(plans: Iterator[tuple[str, Plan]], options: Options) -> list[Result]:
     futures = []
-    with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
+    # Forked workers inherit the signal handlers and the folder for temporary files.
+    with concurrent.futures.ProcessPoolExecutor(options.jobs, multiprocessing.get_context("fork")) as pool:
         for name, plan in plans:
             futures.append(pool.submit(run_one, name, plan, options))
             if len(running := [one for one in futures if not one.done()]) == options.jobs:

@@ -70,8 +70,7 @@ LoopResult RunClosedLoop(std::uint64_t first, int in_flight, absl::Duration dura
   for (int slot = 0; slot < in_flight; ++slot) loop.Begin(slot);
   {
     absl::MutexLock lock(&loop.mu);
-    loop.mu.Await(absl::Condition(
-        +[](int* open) { return *open == 0; }, &loop.open));
+    loop.mu.Await(absl::Condition(+[](int* open) { return *open == 0; }, &loop.open));
   }
   const double seconds = std::chrono::duration<double>(SteadyClock::now() - began).count();
   std::vector<float> all;

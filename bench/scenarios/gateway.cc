@@ -104,11 +104,9 @@ void BenchGateway(const Settings& settings, Report& report) {
   row.scenario = "recorded changes to commands";
   row.unit = "records/s";
   row.floor = "parsing only";
-  report.Add(MeasurePairs(
-      row, settings.rounds, [&] { return ThroughGateway(settings); }, ParseAlone));
+  report.Add(MeasurePairs(row, settings.rounds, [&] { return ThroughGateway(settings); }, ParseAlone));
   row.scenario = "recorded changes to read models";
-  report.Add(MeasurePairs(
-      row, settings.rounds, [&] { return ThroughService(settings); }, ParseAlone));
+  report.Add(MeasurePairs(row, settings.rounds, [&] { return ThroughService(settings); }, ParseAlone));
 }
 
 }  // namespace daybook::bench

@@ -115,11 +115,9 @@ void BenchReplay(const Settings& settings, Report& report) {
   row.unit = "events/s";
   row.floor = "raw scan of the log";
   row.target = 0.5;
-  report.Add(MeasurePairs(
-      row, settings.rounds, [&] { return ReplayAll(**store); }, scan));
+  report.Add(MeasurePairs(row, settings.rounds, [&] { return ReplayAll(**store); }, scan));
   row.scenario = "replay in a plain loop";
-  report.Add(MeasurePairs(
-      row, settings.rounds, [&] { return ReplayOneByOne(**store); }, scan));
+  report.Add(MeasurePairs(row, settings.rounds, [&] { return ReplayOneByOne(**store); }, scan));
 }
 
 }  // namespace daybook::bench

@@ -146,7 +146,7 @@ void KafkaBanks::AnswerAsPayee(std::size_t number, std::string_view id, const Pl
   }
 }
 
-void KafkaBanks::End(std::size_t number, bool Seen::*heard) {
+void KafkaBanks::End(std::size_t number, bool Seen::* heard) {
   absl::ReleasableMutexLock lock(&mu_);
   Seen& seen = seen_[number];
   if (seen.payer_heard_commit || seen.payer_heard_abort) {

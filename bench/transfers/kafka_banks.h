@@ -39,7 +39,7 @@ class KafkaBanks {
  private:
   void Read(const bus::Record& record);
   void AnswerAsPayee(std::size_t number, std::string_view id, const transfers::tests::Plan& plan);
-  void End(std::size_t number, bool transfers::tests::Seen::*heard) ABSL_LOCKS_EXCLUDED(mu_);
+  void End(std::size_t number, bool transfers::tests::Seen::* heard) ABSL_LOCKS_EXCLUDED(mu_);
   template <class Command>
   void Produce(std::string_view id, const transfers::tests::Plan& plan, transfers::tests::Party sender,
                std::string body);

@@ -46,7 +46,7 @@ absl::Status ErrorOf(const PGresult* result) {
   absl::Status error(state.starts_with("40") ? absl::StatusCode::kAborted : absl::StatusCode::kFailedPrecondition,
                      state.empty() ? PQresultErrorMessage(result) : field(PG_DIAG_MESSAGE_PRIMARY));
   error.SetPayload(kSqlState, absl::Cord(state));
-  error.SetPayload(kConstraint, absl::Cord(field(PG_DIAG_CONSTRAINT_NAME)));
+  error.SetPayload(kConstraint, absl::Cord(absl::string_view(field(PG_DIAG_CONSTRAINT_NAME))));
   if (!field(PG_DIAG_CONTEXT).empty()) error.SetPayload(kInFunction, absl::Cord());
   return error;
 }

@@ -119,7 +119,7 @@ class SimulatedSwitch {
   }
 
   template <class Entry>
-  void WatchEntries(int Seen::*count, int sign) {
+  void WatchEntries(int Seen::* count, int sign) {
     simulation_.template Watch<Entry>([this, count, sign](const daybook::Recorded<Entry>& recorded) {
       ++(transfers_[recorded.event.transfer_id()].*count);
       std::int64_t& position = positions_[std::string(recorded.stream.key())];

@@ -85,8 +85,8 @@ http::Response RefuseWithProblem(const absl::Status& refusal, const http::Reques
 http::Handler Admitting(std::shared_ptr<Admission> admission, std::string realm, CallerHandler handler, Refuse refuse) {
   return [admission = std::move(admission), realm = std::move(realm), handler = std::move(handler), refuse](
              http::Request request, http::Responder responder) {
-    const absl::StatusOr<Caller> caller = admission->Admit(
-        "rest", [&](std::string_view header) { return request.HeaderAll(header); }, request.peer());
+    const absl::StatusOr<Caller> caller =
+        admission->Admit("rest", [&](std::string_view header) { return request.HeaderAll(header); }, request.peer());
     if (caller.ok()) return handler(*caller, std::move(request), std::move(responder));
     http::Response response = refuse(caller.status(), request);
     ForbidCaching(response);

@@ -271,7 +271,7 @@ void App::AddExternalModel(app::internal::ModelPart model) {
   parts_.follows_route = false;
 }
 
-void App::AddListFields(std::string_view method, std::vector<std::string> app::internal::ViewPart::*declared,
+void App::AddListFields(std::string_view method, std::vector<std::string> app::internal::ViewPart::* declared,
                         const std::vector<std::string_view>& fields) {
   if (auto* const list = LastList(parts_, absl::StrCat(ToAbsl(method), "(\"", ToAbsl(fields.front()), "\")"))) {
     for (const std::string_view field : fields) (list->*declared).emplace_back(field);

@@ -342,7 +342,7 @@ class App {
   absl::Status Run(const app::Settings& settings) const;
   void AddProtection(app::internal::ProtectionPart protection);
   void AddExternalModel(app::internal::ModelPart model);
-  void AddListFields(std::string_view method, std::vector<std::string> app::internal::ViewPart::*declared,
+  void AddListFields(std::string_view method, std::vector<std::string> app::internal::ViewPart::* declared,
                      const std::vector<std::string_view>& fields);
 
   AppInfo info_;

@@ -18,7 +18,7 @@ constexpr std::size_t Padded(std::size_t bytes) { return (bytes + 3) & ~std::siz
 // Of the first program header table, which is the program's own.
 int FindIn(dl_phdr_info* object, std::size_t /*size*/, void* found) {
   for (int i = 0; i < object->dlpi_phnum; ++i) {
-    const ElfW(Phdr)& part = object->dlpi_phdr[i];
+    const ElfW(Phdr) & part = object->dlpi_phdr[i];
     if (part.p_type != PT_NOTE) continue;
     const ElfW(Addr) address = object->dlpi_addr + part.p_vaddr;
     // NOLINTNEXTLINE(performance-no-int-to-ptr): dl_iterate_phdr gives a number

@@ -113,7 +113,7 @@ absl::StatusOr<std::vector<std::string>> EventLogsIn(const std::string& data_dir
 void ExposeDataDirectory(const DataDirectory& directory, observe::Metrics& metrics) {
   metrics.AddCallback("data_dir_new", "1 if the data directory held no data when the process started", {},
                       [&directory] { return directory.is_new ? 1.0 : 0.0; });
-  const auto add_space = [&](const char* name, const char* help, std::uintmax_t fs::space_info::*value) {
+  const auto add_space = [&](const char* name, const char* help, std::uintmax_t fs::space_info::* value) {
     metrics.AddCallback(name, help, {}, [&directory, value] {
       std::error_code error;
       const fs::space_info space = fs::space(directory.path, error);

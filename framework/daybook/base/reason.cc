@@ -28,7 +28,8 @@ std::string ReasonOf(const absl::Status& status) {
 
 absl::Status WithRetryAfter(absl::Status status, absl::Duration delay) {
   const std::int64_t delay_ms = std::max<std::int64_t>(1, absl::ToInt64Milliseconds(delay));
-  status.SetPayload(kRetryAfterUrl, absl::Cord(absl::StrCat(delay_ms)));
+  // Debian's Abseil exports Cord(std::string&&) under a name that Clang mangles differently.
+  status.SetPayload(kRetryAfterUrl, absl::Cord(absl::string_view(absl::StrCat(delay_ms))));
   return status;
 }
 

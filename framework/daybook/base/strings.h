@@ -49,12 +49,12 @@ void AppendBigEndian32(std::string& out, std::uint32_t value);
 inline std::uint64_t ReadBigEndian64(const char* data) {
   std::uint64_t value;
   std::memcpy(&value, data, sizeof(value));
-  return std::endian::native == std::endian::big ? value : __builtin_bswap64(value);
+  return std::endian::native == std::endian::big ? value : std::byteswap(value);
 }
 inline std::uint32_t ReadBigEndian32(const char* data) {
   std::uint32_t value;
   std::memcpy(&value, data, sizeof(value));
-  return std::endian::native == std::endian::big ? value : __builtin_bswap32(value);
+  return std::endian::native == std::endian::big ? value : std::byteswap(value);
 }
 
 // LEB128, as protobuf's varint (https://protobuf.dev/programming-guides/encoding/#varints).

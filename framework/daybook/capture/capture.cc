@@ -204,8 +204,7 @@ absl::Status CaptureInApp::StartFile(app::Engine& engine, app::Host& host) const
   host.AtStop([&feed] { feed.Stop(); });
   for (store::OpenStore& store : feed.stores()) host.AddStore(options.data_dir, std::move(store));
   host.AddDeadLetters(feed.letters());
-  ExposeCounters(
-      {}, [&feed] { return feed.counters(); }, host.metrics());
+  ExposeCounters({}, [&feed] { return feed.counters(); }, host.metrics());
   internal::AddIncompletePage(host.pages(), [&feed, instance = instance_] {
     return internal::IncompleteBySource{{instance, feed.incomplete_transactions()}};
   });

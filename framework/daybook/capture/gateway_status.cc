@@ -22,7 +22,7 @@ namespace {
 struct Field {
   const char* name;
   const char* help;
-  std::uint64_t Counters::*field;
+  std::uint64_t Counters::* field;
 };
 
 constexpr Field kFields[] = {
@@ -154,8 +154,7 @@ void ExposeCounters(const observe::Labels& labels, const std::function<Counters(
 void ExposeLiveGateway(const LiveGateway& live, const std::vector<Source>& sources, observe::Metrics& metrics) {
   for (const Source& source : sources) {
     const observe::Labels labels = {{live.database().name, source.instance}};
-    ExposeCounters(
-        labels, [&live, instance = source.instance] { return CountersOf(live, instance); }, metrics);
+    ExposeCounters(labels, [&live, instance = source.instance] { return CountersOf(live, instance); }, metrics);
     metrics.AddCallback("gateway_connector_failed", "1 if the connector or its task does not run (--kafka_connect)",
                         labels, [&live, source] { return ConnectorFailed(live.status(), source) ? 1.0 : 0.0; });
     metrics.AddCallback("gateway_topics_missing", "Topics of captured tables that do not exist", labels,

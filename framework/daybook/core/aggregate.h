@@ -55,9 +55,7 @@ concept TagsEvent = requires(const E& event) {
   { A::TagsOf(event) } -> std::same_as<std::vector<std::string>>;
 };
 template <class A, class E>
-concept MeansToTag = requires(A& aggregate, E& event) {
-  aggregate.TagsOf(event);
-};
+concept MeansToTag = requires(A& aggregate, E& event) { aggregate.TagsOf(event); };
 
 // A TagsOf with another signature would be ignored, and with it the rule that its tags enforce.
 template <class A, class E>
@@ -71,7 +69,7 @@ struct AnyTags : std::false_type {};
 template <class A, class... Es>
 struct AnyTags<A, std::variant<Es...>> : std::bool_constant<(CheckTagsOf<A, Es>::kHasTags || ...)> {};
 
-// Clang 14 does not discard the first branch if this is a generic lambda.
+// Clang does not discard the first branch if this is a generic lambda.
 template <class A, class E>
 std::vector<std::string> TagsOfMessage([[maybe_unused]] const E& message) {
   if constexpr (TagsEvent<A, E>) {
@@ -87,9 +85,7 @@ std::vector<std::string> TagsOf(const typename A::Event& event) {
 }
 
 template <class A>
-concept HasPlacement = requires {
-  &A::PlacementOf;
-};
+concept HasPlacement = requires { &A::PlacementOf; };
 // The key that says in which partition the stream `key` is.
 template <class A>
 std::string PlacementOf(std::string_view key) {
@@ -152,7 +148,7 @@ inline constexpr bool kHasPlacement = internal::HasPlacement<A>;
 // that would move one (docs/guides/changes.md).
 template <class A>
 concept Aggregate = internal::HasAggregateTypes<A> && internal::CheckCommands<A, typename A::Command>::value &&
-    internal::CheckEvents<A, typename A::Event>::value;
+                    internal::CheckEvents<A, typename A::Event>::value;
 
 }  // namespace daybook
 

@@ -14,7 +14,7 @@ namespace internal {
 inline constexpr char kKeyEscape = '\x10';
 
 template <class T>
-concept KeyPart = std::convertible_to<const T&, std::string_view> ||(std::integral<T> && sizeof(T) > 1);
+concept KeyPart = std::convertible_to<const T&, std::string_view> || (std::integral<T> && sizeof(T) > 1);
 
 // Keys that start with a zero byte are the framework's own.
 inline void AppendKeyPart(std::string_view part, std::string& key) {

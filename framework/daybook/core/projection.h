@@ -128,9 +128,7 @@ struct WithCatchAll : P, CatchAllOn {
 
 // No template parameter is deduced from braces.
 template <class P, class Input>
-concept HasPlainOn = requires(const Input& input, ViewWriter& out) {
-  P::On({input}, out);
-};
+concept HasPlainOn = requires(const Input& input, ViewWriter& out) { P::On({input}, out); };
 
 template <class P, class Input>
 concept BeatsCatchAll = !std::is_final_v<P> && requires(const Input& input, ViewWriter& out) {
@@ -175,8 +173,7 @@ inline constexpr bool kNamesAnEvent<P, std::variant<Es...>> = (HasOwnOn<P, Recor
 template <class P, class... Aggregates>
 concept ProjectionOf = sizeof...(Aggregates) > 0 && requires {
   { P::kName } -> std::convertible_to<std::string_view>;
-}
-&&(internal::CheckOns<P, typename Aggregates::Event>::value&&...);
+} && (internal::CheckOns<P, typename Aggregates::Event>::value && ...);
 
 }  // namespace daybook
 

@@ -100,7 +100,8 @@ class Router {
 //   router.Add(Method::kGet, "/version", Answering([](const Request&) { return Response(StatusCode::kOk, kJson, "{}");
 //   }));
 template <class F>
-requires std::invocable<const F&, const Request&> Handler Answering(F function) {
+  requires std::invocable<const F&, const Request&>
+Handler Answering(F function) {
   return [function = std::move(function)](Request request, Responder responder) {
     auto answer = function(request);
     if constexpr (requires { answer.status().ok(); }) {

@@ -63,9 +63,7 @@ std::vector<AdminEndpoints::Endpoint> AdminEndpoints::endpoints() const {
       {"/livez", [this](std::string_view) { return Livez(); }},
       {"/readyz", [this](std::string_view raw_query) { return Readyz(raw_query); }},
       {"/metrics",
-       [this](std::string_view) {
-         return AdminAnswer{200, kExpositionText, metrics_.Text() + HealthMetrics()};
-       }},
+       [this](std::string_view) { return AdminAnswer{200, kExpositionText, metrics_.Text() + HealthMetrics()}; }},
       {"/version", [this](std::string_view) { return Version(); }},
   };
 }

@@ -32,7 +32,7 @@ namespace daybook::observe {
 // that the settings call data_dir is checked (private_files.h).
 // Thread safety: once, before other threads.
 template <class Read, class Run>
-requires std::invocable<const Read&>
+  requires std::invocable<const Read&>
 int RunProgram(int argc, char** argv, const ConfigOptions& about, const Read& read, const Run& run) {
   const auto fail = [&about](const absl::Status& why, int code) {
     SayWhyItEnds(about, why);

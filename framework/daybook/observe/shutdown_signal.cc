@@ -49,7 +49,7 @@ extern "C" void OnSignal(int signal) {
   } else if (now - first >= kOneAskingNs && is_lingering.exchange(false)) {
     first_signal_ns = now;
   } else if (now - first >= kOneAskingNs) {
-    struct sigaction by_default {};
+    struct sigaction by_default{};
     by_default.sa_handler = SIG_DFL;
     sigaction(signal, &by_default, nullptr);
     raise(signal);  // taken when this handler returns
@@ -62,8 +62,8 @@ extern "C" void OnSignal(int signal) {
 struct ShutdownSignal::Impl {
   int event = -1;
   std::array<struct sigaction, kSignals.size()> earlier{};
-  struct sigaction earlier_pipe {};
-  struct sigaction earlier_hangup {};
+  struct sigaction earlier_pipe{};
+  struct sigaction earlier_hangup{};
 };
 
 ShutdownSignal::ShutdownSignal(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -79,11 +79,11 @@ absl::StatusOr<std::unique_ptr<ShutdownSignal>> ShutdownSignal::Install() {
   }
   MonotonicNow();
   first_signal_ns = 0;
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = OnSignal;
   action.sa_flags = SA_RESTART;
   for (std::size_t i = 0; i < kSignals.size(); ++i) sigaction(kSignals[i], &action, &impl->earlier[i]);
-  struct sigaction ignore {};
+  struct sigaction ignore{};
   ignore.sa_handler = SIG_IGN;
   sigaction(SIGPIPE, &ignore, &impl->earlier_pipe);
   sigaction(SIGHUP, nullptr, &impl->earlier_hangup);

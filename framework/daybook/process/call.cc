@@ -15,7 +15,7 @@ absl::Status WithResponse(absl::Status error, std::string_view response) {
   constexpr std::size_t kResponseBytesMax = 1000;
   if (response.empty()) return error;
   error.SetPayload(ToAbsl(internal::kResponsePayload),
-                   absl::Cord(ReplaceInvalidUtf8(response.substr(0, kResponseBytesMax))));
+                   absl::Cord(absl::string_view(ReplaceInvalidUtf8(response.substr(0, kResponseBytesMax)))));
   return error;
 }
 

@@ -153,8 +153,7 @@ void ProcessRunner::BeginStop() {
 void ProcessRunner::Stop() {
   BeginStop();
   absl::MutexLock lock(&impl_->mu);
-  impl_->mu.Await(absl::Condition(
-      +[](std::size_t* in_flight) { return *in_flight == 0; }, &impl_->in_flight));
+  impl_->mu.Await(absl::Condition(+[](std::size_t* in_flight) { return *in_flight == 0; }, &impl_->in_flight));
 }
 
 absl::Duration ProcessRunner::Impl::Pause() const {

@@ -31,9 +31,8 @@ concept FoldsAggregate = requires(const Folded<typename A::State>& folded, ViewW
 
 // True even if On has the wrong signature, so that the compiler's message asks for the intended kind of On.
 template <class P, class A>
-concept MeansToFold = requires(P& projection, Folded<typename A::State>& folded, ViewWriter& out) {
-  projection.On(folded, out);
-};
+concept MeansToFold =
+    requires(P& projection, Folded<typename A::State>& folded, ViewWriter& out) { projection.On(folded, out); };
 
 template <class P, class A>
 concept NamesState = daybook::internal::HasOwnOn<P, Folded<typename A::State>>;
@@ -66,8 +65,7 @@ concept TakesStates = (FoldsAggregate<P, As> && ...) && ((NamesState<P, As> || .
 template <class P, class... Aggregates>
 concept FoldingProjectionOf = sizeof...(Aggregates) > 0 && requires {
   { P::kName } -> std::convertible_to<std::string_view>;
-}
-&&internal::TakesStates<P, Aggregates...>;
+} && internal::TakesStates<P, Aggregates...>;
 
 }  // namespace daybook::projection
 

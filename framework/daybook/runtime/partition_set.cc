@@ -155,7 +155,7 @@ absl::Status PartitionSet::health() const {
 
 PartitionStats PartitionSet::stats() const {
   using Stats = PartitionStats;
-  static constexpr std::uint64_t Stats::*kSums[] = {
+  static constexpr std::uint64_t Stats::* kSums[] = {
       &Stats::commands_committed,
       &Stats::commands_unchanged,
       &Stats::commands_rejected,
@@ -173,7 +173,7 @@ PartitionStats PartitionSet::stats() const {
   Stats all;
   for (const auto& part : parts_) {
     const Stats one = part->stats();
-    for (std::uint64_t Stats::*const field : kSums) all.*field += one.*field;
+    for (std::uint64_t Stats::* const field : kSums) all.*field += one.*field;
     all.durable = all.durable.Plus(one.durable.value());
   }
   return all;

@@ -45,7 +45,8 @@ std::vector<std::string> TaggedTypes(const std::variant<Es...>* /*events*/, cons
 }  // namespace internal
 
 template <Aggregate A>
-requires kHasTags<A> TaggedCategory TaggedCategoryOf(codec::Upcasters upcasters = {}) {
+  requires kHasTags<A>
+TaggedCategory TaggedCategoryOf(codec::Upcasters upcasters = {}) {
   return {std::string(A::kCategory),
           [codec = codec::EventCodec<typename A::Event>(upcasters)](
               std::string_view type, std::string_view data) -> absl::StatusOr<std::vector<std::string>> {

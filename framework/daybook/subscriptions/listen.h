@@ -132,8 +132,7 @@ absl::Status ReadForeignData(std::string_view json, google::protobuf::Message& m
 
 template <class L, class E>
 absl::Status CallForeignListener(const CloudEventContext& context, const std::string& data, Commands& out) {
-  static_assert(
-      requires(const E& event) { L::On(event, out); }, "listener lacks: static void On(const E&, Commands&)");
+  static_assert(requires(const E& event) { L::On(event, out); }, "listener lacks: static void On(const E&, Commands&)");
   E event{context};
   if constexpr (std::is_same_v<decltype(event.data), std::string>) {
     event.data = data;

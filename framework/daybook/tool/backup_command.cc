@@ -187,8 +187,7 @@ absl::Status BackUpContinuously(const Arguments& call, std::ostream& out) {
   action.sa_handler = [](int /*signal*/) { is_asked_to_stop = true; };
   action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);  // a second signal ends the program
   for (const int signal : {SIGTERM, SIGINT}) sigaction(signal, &action, nullptr);
-  return Follow(
-      options, [] { return is_asked_to_stop.load(); }, out);
+  return Follow(options, [] { return is_asked_to_stop.load(); }, out);
 }
 
 // Recognises "s3://acme" and "vault:orders", but not the folder "backup-12:30". Repository::Open names the right form.

@@ -18,8 +18,9 @@ TEST(DelaysTest, FunctionsOfThisBuildWait) {
   const std::uint64_t before = made();
   int sum = 0;
   for (int i = 0; i < 100; ++i) {
-    [&]<int... kNumbers>(std::integer_sequence<int, kNumbers...>) { ((sum += Called<kNumbers>(i)), ...); }
-    (std::make_integer_sequence<int, 50>());
+    [&]<int... kNumbers>(std::integer_sequence<int, kNumbers...>) {
+      ((sum += Called<kNumbers>(i)), ...);
+    }(std::make_integer_sequence<int, 50>());
   }
   EXPECT_GT(sum, 0);
   EXPECT_GT(made(), before);

@@ -54,7 +54,7 @@ BASE = ("framework/daybook/base/",)
 MAINS = ("framework/daybook/tool/", "*/main.cc", "*_main.cc", "*_program.cc", "bench/")
 IN_TESTS = ("*/tests/*", "tests/*", "*_test.cc", "framework/daybook/*/testing/*")
 FORBIDDEN = {
-    "coroutine": (r"\bco_(?:await|return|yield)\b", (), "plain threads and handlers: GCC 12 destroys captures twice"),
+    "coroutine": (r"\bco_(?:await|return|yield)\b", (), "use plain threads and handlers, as the rest does"),
     "thread": (r"\bstd::thread\b(?!::)|\bstd::async\b|\bpthread_create\b", (), "use std::jthread with a stop_token"),
     "detach": (r"(?:\.|->)detach\(\)", (), "keep the std::jthread and join it"),
     "sleep": (

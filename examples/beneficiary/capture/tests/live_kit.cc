@@ -225,8 +225,7 @@ void MortalKeyValue::Gate::Open() {
 void MortalKeyValue::Gate::Pass() {
   absl::MutexLock lock(&mu_);
   ++waiting_;
-  mu_.Await(absl::Condition(
-      +[](bool* closed) { return !*closed; }, &closed_));
+  mu_.Await(absl::Condition(+[](bool* closed) { return !*closed; }, &closed_));
   --waiting_;
 }
 

@@ -164,11 +164,9 @@ class BosStandIn {
 
   void Write(const std::string& part, const types::v1::BosImage& with) {
     if (part == "aliases") {
-      WriteTexts(
-          with.aliases(), "alias:", [](const auto& row) { return row.alias(); }, *image_.mutable_aliases());
+      WriteTexts(with.aliases(), "alias:", [](const auto& row) { return row.alias(); }, *image_.mutable_aliases());
     } else if (part == "emails") {
-      WriteTexts(
-          with.emails(), "email:", [](const auto& row) { return row.email(); }, *image_.mutable_emails());
+      WriteTexts(with.emails(), "email:", [](const auto& row) { return row.email(); }, *image_.mutable_emails());
     } else if (part.starts_with("account ")) {
       WriteAccount(part, with);
     } else {

@@ -29,17 +29,11 @@ struct EventPart {
 };
 
 template <class A>
-concept HasPublicEvents = requires {
-  typename A::PublicEvent;
-};
+concept HasPublicEvents = requires { typename A::PublicEvent; };
 template <class A, class E>
-concept MapsAlone = requires(const E& event) {
-  A::PublicEventOf(event);
-};
+concept MapsAlone = requires(const E& event) { A::PublicEventOf(event); };
 template <class A, class E>
-concept MapsWithState = requires(const typename A::State& state, const E& event) {
-  A::PublicEventOf(state, event);
-};
+concept MapsWithState = requires(const typename A::State& state, const E& event) { A::PublicEventOf(state, event); };
 
 template <class A, class E>
 std::unique_ptr<EventPart::Message> ToPublic(const EventPart::Message* state, const EventPart::Message& event) {
@@ -112,14 +106,10 @@ struct ViewProbe final : ViewWriter {
 };
 
 template <class P, class E, class Writer>
-concept HasAnyOnFor = requires(const Recorded<E>& recorded, Writer& out) {
-  P::On(recorded, out);
-};
+concept HasAnyOnFor = requires(const Recorded<E>& recorded, Writer& out) { P::On(recorded, out); };
 // No template parameter is deduced from braces.
 template <class P, class E, class Writer>
-concept HasPlainOnFor = requires(const Recorded<E>& recorded, Writer& out) {
-  P::On({recorded}, out);
-};
+concept HasPlainOnFor = requires(const Recorded<E>& recorded, Writer& out) { P::On({recorded}, out); };
 
 template <class P, class E, class Probe>
 bool UsesRows(const Recorded<EventPart::Message>& one) {

@@ -196,8 +196,8 @@ TEST(BatchTest, ListsALimitedNumberOfErrors) {
 
 TEST(BatchTest, AnErrorAtAHugeFieldNameKeepsItsCode) {
   BatchedService service;
-  const json::array writes(1, Write("POST", "/clients/ACME/parcels", {{std::string(100'000, 'x'), 1}},
-                                    {{"Idempotency-Key", "1"}}));
+  const json::array writes(
+      1, Write("POST", "/clients/ACME/parcels", {{std::string(100'000, 'x'), 1}}, {{"Idempotency-Key", "1"}}));
   EXPECT_EQ(service.Responses(writes, {})[0].at("body").at("errors").at(0).at("code"), "UNKNOWN_FIELD");
 }
 

@@ -534,8 +534,7 @@ TEST_F(WaitingWorkTest, ThePlanNamesARenamedJsonCall) {
   ASSERT_EQ(Serve(Billing(), "post"), absl::OkStatus());
   ASSERT_TRUE(Eventually([&] { return Shows("/readyz?verbose", "calls to 'mail', which has no handler"); }));
   const auto calls = [](const std::string& name) {
-    return daybook::app::JsonCalls<v1::Mail, v1::Mail>(
-        name, [] { return daybook::app::Partner(); }, "/mail");
+    return daybook::app::JsonCalls<v1::Mail, v1::Mail>(name, [] { return daybook::app::Partner(); }, "/mail");
   };
   EXPECT_THAT(Plan(calls("mail")), HasSubstr("'post' still has its custom handler"));
   Open();

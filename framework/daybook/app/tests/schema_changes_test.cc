@@ -17,7 +17,7 @@ using ::testing::HasSubstr;
 
 // Returns the changes that misread an event which the first release wrote, and the last one reads.
 template <class First, class... Later>
-std::string Misreads(const std::string& event, bool SchemaChange::*ignored = &SchemaChange::is_rename) {
+std::string Misreads(const std::string& event, bool SchemaChange::* ignored = &SchemaChange::is_rename) {
   const std::vector<const google::protobuf::Descriptor*> versions = {First::descriptor(), Later::descriptor()...};
   First message;
   EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(event, &message));

@@ -153,7 +153,7 @@ void ConsoleClient::Revoke(const std::string& token, absl::AnyInvocable<void(abs
        });
 }
 
-void ConsoleClient::Post(std::string Issuer::Endpoints::*endpoint, FormFields form, http::Client::Callback done) {
+void ConsoleClient::Post(std::string Issuer::Endpoints::* endpoint, FormFields form, http::Client::Callback done) {
   const absl::StatusOr<Issuer::Endpoints> endpoints = issuer_.endpoints();
   if (!endpoints.ok()) return done(endpoints.status());
   // Some providers take a client_id beside HTTP Basic for a second set of credentials, and refuse it.

@@ -58,7 +58,7 @@ class ConsoleClient {
 
   void FinishOrWait(Exchanged exchanged);
   std::vector<Exchanged> TakeWaiting();
-  void Post(std::string Issuer::Endpoints::*endpoint, FormFields form, http::Client::Callback done);
+  void Post(std::string Issuer::Endpoints::* endpoint, FormFields form, http::Client::Callback done);
   absl::StatusOr<OperatorGrant> GrantOf(const boost::json::object& tokens);
 
   const OidcOptions options_;

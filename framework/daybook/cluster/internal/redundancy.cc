@@ -89,10 +89,12 @@ bool ShareGate::WaitsFor(int partition, const v1::Share& own, const Shares& all,
   if (held.is_wanted() && !held.is_complete()) return is_filling_ || held.has_files();
   if (!is_filling_ || sound == 0) return false;
   // Some of its predecessor's replicas may have gone to other members.
-  return sound < own.copies() && absl::c_any_of(all, [partition](const auto& one) {
-           const v1::Share::Partition& theirs = one.second.partitions(partition);
-           return theirs.is_wanted() && !IsSound(theirs);
-         });
+  return sound < own.copies() && absl::c_any_of(
+                                     all,
+                                     [partition](const auto& one) {
+                                       const v1::Share::Partition& theirs = one.second.partitions(partition);
+                                       return theirs.is_wanted() && !IsSound(theirs);
+                                     });
 }
 
 absl::Status ShareGate::Check(const v1::Share& own, const Shares& all, Heard heard) {

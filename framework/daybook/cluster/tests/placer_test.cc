@@ -185,8 +185,7 @@ TEST_F(PlacerTest, APeerThatIsTooOldFailsReadinessUnlessAnotherPeerResponds) {
   const auto current = serve(absl::OkStatus());
   const std::string old_address = "127.0.0.1:" + std::to_string(old->port());
   const auto links = forwarding::CommandLinks::Open({.name_log = [](v1::LogName& /*name*/) {}}).value();
-  internal::Peers peers(
-      *links, absl::Seconds(1), [](absl::Duration /*pause*/) {}, [] {});
+  internal::Peers peers(*links, absl::Seconds(1), [](absl::Duration /*pause*/) {}, [] {});
   v1::PeerReport report;
   report.set_address("127.0.0.1:1");
   peers.SetReport(report);

@@ -158,9 +158,8 @@ class SimulatedTopic {
       if (hangs_) {
         absl::Mutex alone;
         absl::MutexLock lock(&alone);
-        alone.AwaitWithTimeout(absl::Condition(
-                                   +[](const std::atomic<bool>* hangs) { return !*hangs; }, &hangs_),
-                               timeout);
+        alone.AwaitWithTimeout(
+            absl::Condition(+[](const std::atomic<bool>* hangs) { return !*hangs; }, &hangs_), timeout);
         return std::nullopt;
       }
       if (inner_ != nullptr) return inner_->Poll(timeout);

@@ -24,7 +24,7 @@ using ::grpc::internal::RpcServiceMethod;
 
 // gRPC shows a service's methods only to its server. An explicit instantiation may name a private member.
 const MethodList& PrivateMethodsOf(const ::grpc::Service& service);
-template <MethodList(::grpc::Service::*kMethods)>
+template <MethodList(::grpc::Service::* kMethods)>
 struct MethodListAccess {
   friend const MethodList& PrivateMethodsOf(const ::grpc::Service& service) { return service.*kMethods; }
 };

@@ -73,7 +73,7 @@ class QueuedCall final : public ByteStream {
 
    private:
     QueuedCall& call_;
-    void (QueuedCall::*const run_)(bool);
+    void (QueuedCall::* const run_)(bool);
   };
 
   explicit QueuedCall(const QueuedMethod& method) : method_(method), ticket_(method.limits, method.kind) {}

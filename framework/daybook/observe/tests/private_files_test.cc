@@ -20,7 +20,7 @@ class PrivateFilesTest : public ::testing::Test {
   void TearDown() override { umask(before_); }
 
   static mode_t ModeOf(const std::string& path) {
-    struct stat status {};
+    struct stat status{};
     EXPECT_EQ(stat(path.c_str(), &status), 0) << path;
     return status.st_mode & 0777;
   }

@@ -52,15 +52,11 @@ struct SqlProbe final : Sql {
 };
 
 template <class P, class E>
-concept HandlesEvent = requires(const Recorded<E>& recorded, Sql& sql) {
-  P::On(recorded, sql);
-};
+concept HandlesEvent = requires(const Recorded<E>& recorded, Sql& sql) { P::On(recorded, sql); };
 
 // True even if On has the wrong signature, which must not pass for a projection without On.
 template <class P, class E>
-concept MeansToHandle = requires(P& projection, Recorded<E>& recorded, Sql& sql) {
-  projection.On(recorded, sql);
-};
+concept MeansToHandle = requires(P& projection, Recorded<E>& recorded, Sql& sql) { projection.On(recorded, sql); };
 
 template <class P, class A>
 concept KeepsStateOf = P::template kKeepsStateOf<A>;

@@ -39,11 +39,9 @@ absl::Status MissingEvent(Position position) {
       absl::StrCat("this instance lacks the event at position ", position.value(), ": ask the partition's leader"));
 }
 
-// Clang 14 cannot compile the result of std::ranges::equal_range.
 template <class References>
 auto EventsOfCommand(References& parked, Position command) {
-  return std::span(std::ranges::lower_bound(parked, command, {}, &ParkedReference::command),
-                   std::ranges::upper_bound(parked, command, {}, &ParkedReference::command));
+  return std::span(std::ranges::equal_range(parked, command, {}, &ParkedReference::command));
 }
 
 bool IsRefusal(const absl::Status& status) {

@@ -315,7 +315,7 @@ class FoldingBody final : public ProjectionBody {
 
   template <class State>
   static void TrimIfIs([[maybe_unused]] google::protobuf::Message& message) {
-    if constexpr (requires(State & state) { P::Trim(state); }) {
+    if constexpr (requires(State& state) { P::Trim(state); }) {
       if (auto* const state = dynamic_cast<State*>(&message)) P::Trim(*state);
     }
   }

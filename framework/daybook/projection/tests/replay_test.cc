@@ -58,9 +58,8 @@ class ReplayTest : public ::testing::Test, RefusesBad {
   Rebuilds& rebuilds() { return Rebuilds::Of(*runner_); }
   Verdict Compare(const std::string& program = "new") {
     absl::StatusOr<internal::ReplayResult> result;
-    EXPECT_TRUE(testing::Eventually([&] {
-      return (result = rebuilds().CompareWithReplay(Total::kName, {program, [] {}}, {})).ok();
-    }));
+    EXPECT_TRUE(testing::Eventually(
+        [&] { return (result = rebuilds().CompareWithReplay(Total::kName, {program, [] {}}, {})).ok(); }));
     return result.value().verdict;
   }
   void StopAfterThreeEvents() {

@@ -11,10 +11,10 @@ namespace daybook::app {
 void ExposePartition(runtime::Partition& partition, observe::Metrics& metrics, const observe::Labels& labels) {
   using Stats = runtime::PartitionStats;
   const auto expose = [&](std::string_view name, std::string_view help, const observe::Labels& all,
-                          std::uint64_t Stats::*field) {
+                          std::uint64_t Stats::* field) {
     metrics.AddCallback(name, help, all, [&partition, field] { return static_cast<double>(partition.stats().*field); });
   };
-  const auto commands = [&](std::string_view result, std::uint64_t Stats::*field) {
+  const auto commands = [&](std::string_view result, std::uint64_t Stats::* field) {
     observe::Labels all = labels;
     all.emplace_back("result", result);
     expose("commands", "Commands since the start, by result", all, field);

@@ -54,8 +54,7 @@ std::uint64_t FailingCallsOf(const ProcessStatus& status) {
 }  // namespace
 
 void ExposeProcesses(const process::ProcessRunner& processes, observe::Metrics& metrics) {
-  ExposeProcesses(
-      processes.Names(), [&processes] { return processes.Status(); }, metrics);
+  ExposeProcesses(processes.Names(), [&processes] { return processes.Status(); }, metrics);
 }
 
 void ExposeProcesses(const std::vector<std::string>& names, std::function<std::vector<ProcessStatus>()> count,

@@ -120,9 +120,9 @@ Findings PlacementGuard::Check(const std::stop_token& stop) {
 
 Findings PlacementGuard::Judge(const std::vector<Survey>& surveys) {
   const auto was_placed = [&](const std::string& category) {
-    return surveys.size() < logs_.size() || std::ranges::any_of(surveys, [&](const Survey& one) {
-             return !one.is_complete || one.placed.contains(category);
-           });
+    return surveys.size() < logs_.size() ||
+           std::ranges::any_of(
+               surveys, [&](const Survey& one) { return !one.is_complete || one.placed.contains(category); });
   };
   std::map<std::string, std::vector<std::string>> moved;  // by category
   for (const Survey& survey : surveys) {

@@ -168,8 +168,7 @@ void CallDesk::Stop() {
   absl::MutexLock lock(&state_->mu);
   state_->stopped = true;
   forgotten.swap(state_->open);
-  state_->mu.Await(absl::Condition(
-      +[](std::size_t* answering) { return *answering == 0; }, &state_->answering));
+  state_->mu.Await(absl::Condition(+[](std::size_t* answering) { return *answering == 0; }, &state_->answering));
 }
 
 }  // namespace daybook::process::internal

@@ -54,7 +54,7 @@ struct AwaitedEvents {
   using Type = std::variant<>;
 };
 template <class D>
-requires requires { typename D::WaitsFor; }
+  requires requires { typename D::WaitsFor; }
 struct AwaitedEvents<D> {
   using Type = EventsOrNone<typename D::WaitsFor>;
 };
@@ -73,8 +73,8 @@ template <class D>
 concept HasOnResponse = (requires { &D::OnResponse; }) ||
                         (requires(typename D::Data data, CallAnswered response) { D::OnResponse(data, response); });
 template <class D>
-concept HasOnFailure = (requires { &D::OnFailure; }) ||
-                       (requires(typename D::Data data, Reject why) { D::OnFailure(data, why); });
+concept HasOnFailure =
+    (requires { &D::OnFailure; }) || (requires(typename D::Data data, Reject why) { D::OnFailure(data, why); });
 
 template <class D, class E>
 concept HasOnEvent = (requires(typename D::Data data, Recorded<E> recorded) { D::OnEvent(data, recorded); }) ||

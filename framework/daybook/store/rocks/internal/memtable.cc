@@ -1,6 +1,7 @@
 #include "daybook/store/rocks/internal/memtable.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 
@@ -35,7 +36,7 @@ class BytewiseEntries final : public rocksdb::MemTableRep::KeyComparator {
 
   static int Compare(std::uint64_t a, std::uint64_t b) { return static_cast<int>(a > b) - static_cast<int>(a < b); }
   static std::uint64_t SequenceOf(const rocksdb::Slice& key) {
-    return __builtin_bswap64(ReadBigEndian64(key.data() + key.size() - kWordBytes)) >> 8U;
+    return std::byteswap(ReadBigEndian64(key.data() + key.size() - kWordBytes)) >> 8U;
   }
 };
 

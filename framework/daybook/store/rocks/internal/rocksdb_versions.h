@@ -15,7 +15,7 @@
 #include <string>
 #include <utility>
 
-#define DAYBOOK_ROCKSDB_SINCE(major, minor) (ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= (major)*100 + (minor))
+#define DAYBOOK_ROCKSDB_SINCE(major, minor) (ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= (major) * 100 + (minor))
 
 #if DAYBOOK_ROCKSDB_SINCE(8, 0)
 #include <rocksdb/advanced_cache.h>  // cache.h only declares rocksdb::Cache

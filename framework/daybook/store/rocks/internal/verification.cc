@@ -150,8 +150,7 @@ void VerifyKeyValue(const std::string& path, Verification& verification) {
     verification.on_fault({StoreFault::Part::kTables, std::string(opened.status().message())});
     return internal::CheckTablesIn(path, StoreFault::Part::kTables, verification);
   }
-  internal::CheckTables(
-      *opened->db, [](std::string_view) { return StoreFault::Part::kTables; }, verification);
+  internal::CheckTables(*opened->db, [](std::string_view) { return StoreFault::Part::kTables; }, verification);
   opened->Close();
 }
 

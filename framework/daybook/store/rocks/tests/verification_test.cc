@@ -174,7 +174,9 @@ TEST_F(VerificationTest, TablesOfRowsAreCheckedByTheirFiles) {
     batch.Put(*(*rows)->OpenTable("t"), "key", "value");
     ASSERT_TRUE((*rows)->Write(batch, Durability::kSynced).ok());
   }
-  { ASSERT_TRUE(OpenRocksKeyValue({.path = path}).ok()); }  // writes it to a file
+  {
+    ASSERT_TRUE(OpenRocksKeyValue({.path = path}).ok());
+  }  // writes it to a file
   std::vector<std::string> faults;
   Verification read;
   read.on_fault = [&](const StoreFault& fault) { faults.push_back(fault.text); };

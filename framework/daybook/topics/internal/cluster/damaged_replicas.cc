@@ -91,23 +91,22 @@ absl::StatusOr<int> FetchReplacements(const CopyFoldersOptions& directory, const
   const cluster::InstanceCopyOptions search = {options.journal, directory.partitions, options.tls, directory.data_dir,
                                                options.retention != absl::InfiniteDuration()};
   DAYBOOK_ASSIGN_OR_RETURN(const auto peers, cluster::internal::FindCopySources(search, bus));
-  ReplicaSource source(options, bus, {[&peers](PartitionId) -> const auto& { return peers;
-}
-}  // namespace daybook::topics::internal
-);
-int received = 0;
-for (PartitionId id; id.value() < logs.size(); id = id.Next()) {
-  const std::string folder = absl::StrCat(directory.data_dir, "/", logs[id.value()]);
-  if (std::error_code error; !std::filesystem::exists(folder, error)) continue;
-  absl::Status result = VerifyReplica(folder);
-  if (result.ok()) continue;
-  for (int i = 0; i < ReplicaSource::kCopyFailuresMax && !result.ok(); ++i)
-    result = source.Fetch(id, Position(), [] { return false; });
-  DAYBOOK_RETURN_IF_ERROR(
-      Annotate(result, absl::StrCat("the damaged replica of partition ", id.value(), " cannot be replaced")));
-  ++received;
-}
-return received;
+  ReplicaSource source(
+      options, bus, {[&peers](PartitionId) -> const auto& { return peers; }}  // namespace daybook::topics::internal
+  );
+  int received = 0;
+  for (PartitionId id; id.value() < logs.size(); id = id.Next()) {
+    const std::string folder = absl::StrCat(directory.data_dir, "/", logs[id.value()]);
+    if (std::error_code error; !std::filesystem::exists(folder, error)) continue;
+    absl::Status result = VerifyReplica(folder);
+    if (result.ok()) continue;
+    for (int i = 0; i < ReplicaSource::kCopyFailuresMax && !result.ok(); ++i)
+      result = source.Fetch(id, Position(), [] { return false; });
+    DAYBOOK_RETURN_IF_ERROR(
+        Annotate(result, absl::StrCat("the damaged replica of partition ", id.value(), " cannot be replaced")));
+    ++received;
+  }
+  return received;
 }
 
 absl::Status AdoptReplacements(const CopyFoldersOptions& directory, const cluster::InstanceOptions& options) {

@@ -151,13 +151,9 @@ class CommandRole final : public app::Extension {
     stages_ = &stages;
     host.AtStop([&stages, grace = options_.drain_timeout] { stages.StopConsuming(grace); });
     if (options.consumes)
-      AddStageCheck(
-          "commands", [&stages] { return stages.consuming()->consumer().Readiness(); }, host);
-    if (options.publishes)
-      AddStageCheck(
-          "events", [&stages] { return stages.publishing()->Readiness(); }, host);
-    AddStageCheck(
-        "topics", [&stages] { return stages.TopicsReadiness(); }, host);
+      AddStageCheck("commands", [&stages] { return stages.consuming()->consumer().Readiness(); }, host);
+    if (options.publishes) AddStageCheck("events", [&stages] { return stages.publishing()->Readiness(); }, host);
+    AddStageCheck("topics", [&stages] { return stages.TopicsReadiness(); }, host);
     bus::DeadLetterBox* letters = nullptr;
     if (options.consumes) {
       const ServiceTopics& service = options.service;

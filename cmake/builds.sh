@@ -6,7 +6,15 @@ readonly development_presets='^(dev|asan|tsan)'
 # cached PRESET NAME: a value in CMake's cache.
 cached() { sed -n "s/^$2:[A-Z]*=//p" "$builds/$1/CMakeCache.txt"; }
 
-is_ci_system() { [[ $deps == system && $(system_name) == "$ci_system" && $(uname -m) == x86_64 ]]; }
+is_ci_system() {
+  [[ $deps == system && $(system_name) == "$ci_system" && $(uname -m) == x86_64 && $(gcc_version) == "$gcc_min".* ]]
+}
+
+# Unless it is configured otherwise, Debian's Clang takes the standard library of Debian's own GCC, which is too old.
+clang_has_standard_library() {
+  printf '#include <cstddef>\nstatic_assert(_GLIBCXX_RELEASE >= %s);\n' "$gcc_min" |
+    clang++-22 -fsyntax-only -xc++ - 2>/dev/null
+}
 
 # werror_for PRESET: warnings are errors where the compiler and the libraries are CI's. Elsewhere, a warning that CI
 # cannot see must not stop a user's build.
@@ -25,7 +33,7 @@ werror_for() {
 other_compiler_for() {
   if [[ $deps == conda ]]; then
     echo "$CXX"
-  elif [[ $1 =~ $development_presets ]] && ! { is_ci_system && command -v clang++-22 >/dev/null; }; then
+  elif [[ $1 =~ $development_presets ]] && ! { is_ci_system && clang_has_standard_library; }; then
     echo g++
   fi
 }
@@ -81,7 +89,7 @@ jobs() {
 prepare() {
   if [[ $deps == conda && $1 =~ ^(clang|asan|tsan) ]]; then
     die "$exit_usage" "--$1 needs Debian's packages: the conda-forge environment has no Clang, and its Abseil" \
-      "does not work with sanitizers. Run it on Debian 12, with DAYBOOK_DEPS=system."
+      "does not work with sanitizers. Run it on Debian 12 with GCC $gcc_min, and DAYBOOK_DEPS=system."
   fi
   local parts=()
   case $1 in

@@ -38,5 +38,5 @@ dependencies:
   - curl=8.23.0
   - git=2.56.0
   - postgresql=18.6
-  - python=3.13
+  - python=3.15
   - rclone=1.73.3

@@ -1,11 +1,13 @@
 # shellcheck shell=bash
 # The part of ./dev that provides the compiler and the libraries. They come from one of two sources:
 #
-#   system   the machine's own packages. On Debian, the missing ones of packages.txt are installed, or listed.
+#   system   the g++ and cmake on the PATH, and the machine's own packages. On Debian, the missing ones of packages.txt
+#            are installed, or listed.
 #   conda    the conda-forge environment of environment.yml, in the user's cache. It needs no root.
 
 readonly packages_file=cmake/packages.txt environment_file=cmake/environment.yml
 readonly tested_systems='debian-12 debian-13' ci_system=debian-12
+readonly gcc_min=16 cmake_min=4.4
 
 # Sets deps (the source), builds (the folder of its builds) and, for conda, environment.
 choose_libraries() {
@@ -18,9 +20,13 @@ choose_libraries() {
   export DAYBOOK_DEPS=$deps DAYBOOK_BUILDS=$builds
 }
 
-# The system's packages serve on a tested system, if they are installed or this user can install them.
+# A tested system serves if it has the toolchain, and its packages are installed or this user can install them.
 default_source() {
-  if is_tested_system && [[ $EUID -eq 0 || ! $(missing_packages build) ]]; then echo system; else echo conda; fi
+  if is_tested_system && [[ ! $(toolchain_faults) ]] && [[ $EUID -eq 0 || ! $(missing_packages build) ]]; then
+    echo system
+  else
+    echo conda
+  fi
 }
 
 system_name() { (ID='' VERSION_ID='' && . /etc/os-release 2>/dev/null && echo "$ID-$VERSION_ID") || echo unknown; }
@@ -31,7 +37,10 @@ is_tested_system() { [[ " $tested_systems " == *" $(system_name) "* ]]; }
 install_packages() {
   if [[ $deps == conda ]]; then
     create_environment "$@"
-  elif command -v dpkg-query >/dev/null; then
+    return
+  fi
+  require_toolchain
+  if command -v dpkg-query >/dev/null; then
     install_debian_packages "$@"
   else
     say "this is not Debian: $packages_file names what must be installed; continuing without a check"
@@ -41,7 +50,7 @@ install_packages() {
 # install_with_linters [PART…]: the same, and the part lint if apt offers it.
 install_with_linters() {
   if [[ $deps == system ]]; then
-    if ! apt-cache show clang >/dev/null 2>&1; then install_packages "$@"; fi  # without package lists: fetches them
+    if ! apt-cache show clang-22 >/dev/null 2>&1; then install_packages; fi  # without package lists: fetches them
     if apt-cache show clang-format-22 2>/dev/null | grep '^Filename:' >/dev/null; then set -- "$@" lint; fi
   fi
   install_packages "$@"
@@ -49,11 +58,38 @@ install_with_linters() {
 
 # --- system ----------------------------------------------------------------------------------------------------------
 
+# is_at_least VERSION MINIMUM
+is_at_least() { printf '%s\n' "$2" "$1" | sort --check=quiet --version-sort; }
+
+gcc_version() { g++ -dumpfullversion 2>/dev/null || true; }
+
+# One line for each reason why the programs on the PATH cannot build Daybook with the system's libraries.
+toolchain_faults() {
+  local gcc cmake
+  gcc=$(gcc_version)
+  cmake=$(cmake --version 2>/dev/null | sed -n 's/^cmake version //p' || true)
+  if ! is_at_least "$gcc" "$gcc_min"; then
+    echo "  g++ is ${gcc:-missing, or not GCC}"
+  elif [[ $(g++ -print-sysroot) == /?* ]]; then
+    echo "  g++ has a sysroot of its own, so it does not see the system's libraries"
+  fi
+  if ! is_at_least "$cmake" "$cmake_min"; then echo "  cmake is ${cmake:-missing}"; fi
+}
+
+require_toolchain() {
+  local faults
+  faults=$(toolchain_faults)
+  if [[ ! $faults ]]; then return; fi
+  die "$exit_packages" "DAYBOOK_DEPS=system needs GCC $gcc_min and CMake $cmake_min or later on the PATH, but:" "" \
+    "$faults" "" "Unset DAYBOOK_DEPS to use conda-forge's compiler and libraries instead." \
+    "To keep Debian's libraries, run cmake/install_toolchain.sh as root."
+}
+
 # missing_packages PART…: the lines of these parts of packages.txt for which no alternative is installed.
 missing_packages() {
   local -A installed=() listed=()
   local line name names status wanted='' parts=" $* "
-  # A package also counts for those that it provides: NodeSource's nodejs includes npm, and conflicts with Debian's.
+  # A package also counts for those that it provides.
   while read -r status names; do
     if [[ $status != ii* ]]; then continue; fi
     for name in ${names//,/ }; do installed[$name]=1; done
@@ -153,12 +189,13 @@ micromamba_program() {
 
 check_environment_can_be_created() {
   local or_debian=()
-  if is_tested_system && [[ $(missing_list "$@") ]]; then
+  if is_tested_system && [[ ! $(toolchain_faults) && $(missing_list "$@") ]]; then
     or_debian=("" "Or install Debian's packages, and leave DAYBOOK_DEPS unset:" "" "$(debian_command "$@")")
   fi
   if [[ $(uname -sm) != 'Linux x86_64' ]] || ! getconf GNU_LIBC_VERSION >/dev/null 2>&1; then
     die "$exit_packages" "The conda-forge environment needs x86-64 Linux with glibc, and this is $(uname -sm)." \
-      "Install the equivalents of $packages_file, and set DAYBOOK_DEPS=system." "${or_debian[@]}"
+      "Install GCC $gcc_min, CMake $cmake_min and the equivalents of $packages_file, and set DAYBOOK_DEPS=system." \
+      "${or_debian[@]}"
   fi
   if [[ $environment != /* || $environment == *[[:space:]\;]* ]]; then
     die "$exit_packages" "conda-forge's compiler does not work in '$environment'." \

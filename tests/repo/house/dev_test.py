@@ -5,6 +5,7 @@ Run by ctest; by hand: python3 -m tests.repo.house.dev_test
 
 import os
 import pathlib
+import platform
 import re
 import shutil
 import signal
@@ -59,6 +60,17 @@ def copy_dev(folder):
         shutil.copy(ROOT / "cmake" / name, folder / "cmake")
 
 
+def fake_toolchain(folder, gcc="16.2.0", cmake="4.4.4", sysroot=""):
+    """Returns a PATH on which g++ and cmake have these versions."""
+    (folder / "bin").mkdir(mode=0o755, exist_ok=True)
+    scripts = {"g++": f'if [ "$1" = -print-sysroot ]; then echo "{sysroot}"; else echo "{gcc}"; fi',
+               "cmake": f'if [ "$1" = --version ]; then echo "cmake version {cmake}"; else echo "cmake $*"; fi'}
+    for name, script in scripts.items():
+        (folder / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
+        (folder / "bin" / name).chmod(0o755)
+    return f"{folder}/bin:/usr/bin:/bin"
+
+
 class HelpTest(unittest.TestCase):
     def test_help_names_every_command_and_each_command_has_its_own(self):
         top = dev("--help")
@@ -99,8 +111,6 @@ no-such-package-4
 # stack: for the real systems
 no-such-package-3
 no-such-package-5
-# node: for a client
-no-such-package-6
 """
 
     def missing_for(self, *command):
@@ -113,7 +123,7 @@ no-such-package-6
             (pathlib.Path(folder) / "cmake/packages.txt").write_text(self.PACKAGES)
             result = subprocess.run([folder + "/dev", *command], capture_output=True, text=True, timeout=60, cwd="/",
                                     user=65534, group=65534, extra_groups=[],
-                                    env={"PATH": "/usr/bin:/bin", "DAYBOOK_DEPS": "system"})
+                                    env={"PATH": fake_toolchain(pathlib.Path(folder)), "DAYBOOK_DEPS": "system"})
         self.assertEqual(result.returncode, 3, result.stderr)
         self.assertRegex(result.stderr, r"apt-get satisfy .* 'no-such-package-1 \| no-such-package-1a(, .*)?'\n")
         self.assertNotIn("bash", result.stderr)
@@ -130,7 +140,7 @@ no-such-package-6
     def test_only_the_second_tier_needs_a_browser_and_kafka(self):
         self.assertEqual(self.missing_for("test", "--first"), ["1", "2", "3"])
         for tier in ("--all", "--rest"):
-            self.assertEqual(self.missing_for("test", tier), ["1", "2", "3", "4", "5", "6"])
+            self.assertEqual(self.missing_for("test", tier), ["1", "2", "3", "4", "5"])
 
 
 class EnvironmentTest(unittest.TestCase):
@@ -186,6 +196,56 @@ mkdir -p "$4/bin" && ln -s "$(command -v printenv)" "$4/bin/show" && ! test -e "
     def test_a_wrong_setting_is_refused(self):
         self.assertIn("Set it to system or conda", self.show("CXX", DAYBOOK_DEPS="vcpkg").stderr)
         self.assertIn("without spaces", self.show("CXX", XDG_CACHE_HOME="/my cache").stderr)
+
+
+class ToolchainTest(unittest.TestCase):
+    UNFIT = (({"gcc": "14.2.0"}, "g++ is 14.2.0"), ({"gcc": ""}, "g++ is missing"),
+             ({"cmake": "3.31.6"}, "cmake is 3.31.6"), ({"cmake": "4.3.9"}, "cmake is 4.3.9"),
+             ({"sysroot": "/environment/sysroot"}, "g++ has a sysroot of its own"))
+
+    def setUp(self):
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        copy_dev(self.home)
+        (self.home / "cmake/packages.txt").write_text("")
+
+    def dev(self, *arguments, source="", **toolchain):
+        env = {"HOME": str(self.home), "PATH": fake_toolchain(self.home, **toolchain), "DAYBOOK_DEPS": source}
+        return subprocess.run([self.home / "dev", *arguments], env=env, timeout=60, capture_output=True, text=True,
+                              stdin=subprocess.DEVNULL)
+
+    def need_debian(self, *releases):
+        system = platform.freedesktop_os_release()
+        if (system["ID"], platform.machine()) != ("debian", "x86_64") or system.get("VERSION_ID") not in releases:
+            self.skipTest(f"needs Debian {' or '.join(releases)} on x86-64")
+
+    def test_the_system_serves_only_with_a_current_compiler_and_cmake(self):
+        self.need_debian("12", "13")
+        program = self.home / ".local/bin/micromamba"
+        program.parent.mkdir(parents=True)
+        program.write_text(EnvironmentTest.MICROMAMBA)
+        program.chmod(0o755)
+        for toolchain in ({}, {"gcc": "17.1.0", "cmake": "4.10.0", "sysroot": "/"}):
+            self.assertEqual(self.dev("exec", "printenv", "DAYBOOK_DEPS", **toolchain).stdout, "system\n", toolchain)
+        for toolchain, _ in self.UNFIT:
+            self.assertEqual(self.dev("exec", "printenv", "DAYBOOK_DEPS", **toolchain).stdout, "conda\n", toolchain)
+
+    def test_a_forced_system_without_them_is_refused_with_the_cause_and_a_next_step(self):
+        for toolchain, cause in self.UNFIT:
+            result = self.dev("build", source="system", **toolchain)
+            self.assertEqual(result.returncode, 3, result.stderr)
+            self.assertRegex(result.stderr, rf"(?s){re.escape(cause)}.*Unset DAYBOOK_DEPS.*install_toolchain\.sh")
+        self.assertEqual(self.dev("build", "--help", source="system", gcc="12.2.0").returncode, 0)
+
+    def test_clang_builds_only_if_it_has_the_standard_library_and_warnings_are_errors_only_as_in_ci(self):
+        self.need_debian("12")
+        fake_toolchain(self.home)
+        clang = self.home / "bin/clang++-22"
+        for gcc, exit_code, options in (("16.2.0", 0, "ON"), ("16.2.0", 1, "OFF -DCMAKE_CXX_COMPILER=g++"),
+                                        ("17.1.0", 0, "OFF -DCMAKE_CXX_COMPILER=g++")):
+            clang.write_text(f"#!/bin/sh\ncat >/dev/null\nexit {exit_code}\n")
+            clang.chmod(0o755)
+            said = self.dev("build", source="system", gcc=gcc).stderr
+            self.assertIn(f"cmake --preset dev -B build/dev -DDAYBOOK_WERROR={options}\n", said)
 
 
 class RunTest(unittest.TestCase):

@@ -71,5 +71,5 @@ function(daybook_add_protos target)
   endif()
   # Generated sources use the same names, so that a project that compiles several as one must not do so with them.
   set_target_properties(${target} PROPERTIES DAYBOOK_PROTO_ROOTS "${root}" DAYBOOK_PROTO_GENERATED "${out}"
-                        UNITY_BUILD OFF)
+                        UNITY_BUILD OFF CXX_SCAN_FOR_MODULES OFF)
 endfunction()

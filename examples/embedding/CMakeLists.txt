@@ -1,6 +1,7 @@
 # The host of docs/guides/embedding.md. It is a project of its own, which uses an installed Daybook.
 cmake_minimum_required(VERSION 4.4)
 project(Shop LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
 if(PROJECT_IS_TOP_LEVEL)
   # [package]

@@ -1,6 +1,7 @@
 cmake_minimum_required(VERSION 4.4)
 set(CMAKE_BUILD_TYPE Release CACHE STRING "Build type")  # CMake's own default is not optimized
 project(my-service LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are no C++ modules, and the scan slows every build
 
 # Daybook is installed. Or it is built with this project, from the git repository that -DDAYBOOK_GIT=URL names.
 set(DAYBOOK_GIT "" CACHE STRING "Git repository to build Daybook from; empty if Daybook is installed")

@@ -1,6 +1,7 @@
 # Accounts and their invoices: a service of its own on an installed Daybook.
 cmake_minimum_required(VERSION 4.4)
 project(Billing LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
 find_package(Daybook 0.1 CONFIG REQUIRED COMPONENTS app testing http_testing testing_store)
 

@@ -1,6 +1,7 @@
 # A project of a user that takes Daybook in as a subdirectory, from DAYBOOK_SOURCE_DIR.
 cmake_minimum_required(VERSION 4.4)
 project(Subdirectory LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
 add_subdirectory(${DAYBOOK_SOURCE_DIR} daybook EXCLUDE_FROM_ALL)
 

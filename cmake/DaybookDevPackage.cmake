@@ -6,7 +6,7 @@
 set(daybook_cxx_packages libabsl-dev libgmock-dev libgrpc++-dev libgtest-dev libprotobuf-dev librocksdb-dev
                          libsimdjson-dev libspdlog-dev prometheus-cpp-dev)
 set(daybook_dev_depends
-  "daybook (= ${PROJECT_VERSION})" "cmake (>= 3.25)" g++ ninja-build pkgconf protobuf-compiler protobuf-compiler-grpc
+  "daybook (= ${PROJECT_VERSION})" binutils libc6-dev ninja-build pkgconf protobuf-compiler protobuf-compiler-grpc
   libavro-dev libboost-json${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev libjemalloc-dev libpq-dev librdkafka-dev
   libssl-dev libutf8proc-dev libxxhash-dev zlib1g-dev)
 foreach(package IN LISTS daybook_cxx_packages)
@@ -22,9 +22,12 @@ endforeach()
 daybook_install_documents(libdaybook-dev framework-documents)
 list(APPEND CPACK_COMPONENTS_ALL framework framework-documents)
 list(JOIN daybook_dev_depends ", " CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS)
+# Debian 12 and 13 lack these versions, so a dependency could not be met. find_package checks the compiler.
+set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SUGGESTS "cmake (>= 4.4), g++ (>= 4:16)")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libdaybook-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SHLIBDEPS OFF)
 set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "Framework for event-sourced services in C++23
  It has Daybook's static libraries, headers, .proto files and CMake package.
- The command 'daybook new' creates a project that uses them.")
+ The command 'daybook new' creates a project that uses them.
+ Building it needs GCC 16 and CMake 4.4, which this package does not install.")

@@ -97,6 +97,25 @@ class PackagesTest(unittest.TestCase):
                 self.assertIn(mode, ("drwxr-xr-x", "-rwxr-xr-x", "-rw-r--r--"), path)
         self.assertRegex(run(self.root / "usr/bin/daybook", "--help"), "backup")
 
+    def test_a_program_loads_only_its_own_packages_libraries_and_those_of_debian(self) -> None:
+        owners: dict[str, str] = {}
+        for name, file in self.packages.items():
+            for path in re.findall(r"(?m)^-.* \.(/.*)$", run("dpkg-deb", "-c", file)):
+                self.assertEqual(owners.setdefault(path, name), name, f"two packages have {path}")
+        for program in (self.root / "usr/bin").iterdir():
+            loaded = {pathlib.Path(path).resolve() for path in re.findall(r"=> (/\S+)", run("ldd", program))}
+            private = {path for path in loaded if path.is_relative_to(self.root)}
+            self.assertLessEqual({owners[f"/{path.relative_to(self.root)}"] for path in private},
+                                 {owners[f"/usr/bin/{program.name}"]})
+            self.assertEqual([path for path in loaded - private if not path.is_relative_to("/usr/lib")], [])
+            run("dpkg-query", "--search", *(f"*/{path.name}" for path in loaded - private))
+
+    def test_the_framework_does_not_depend_on_a_toolchain_that_debian_lacks(self) -> None:
+        package = self.packages["libdaybook-dev"]
+        needed = run("dpkg-deb", "-f", package, "Depends").strip().split(", ")
+        run("apt-get", "satisfy", "--simulate", *(one for one in needed if not one.startswith("daybook ")))
+        self.assertEqual(run("dpkg-deb", "-f", package, "Suggests"), "cmake (>= 4.4), g++ (>= 4:16)\n")
+
     def test_every_file_has_a_checksum_and_only_an_earlier_release_is_replaced(self) -> None:
         checked = re.findall(r"(?m)^(\S+): OK$", run("env", f"--chdir={self.release}", "sha256sum", "-c", "SHA256SUMS"))
         self.assertCountEqual([*checked, "SHA256SUMS"], [file.name for file in self.release.iterdir()])

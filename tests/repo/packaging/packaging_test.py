@@ -108,6 +108,11 @@ class PackagingTest(ProjectTest):
         self.assertEqual(again, ["install: unchanged revision=2", "read: committed revision=2 duplicate",
                                  "read: committed revision=2 duplicate", "state: 42 kWh in the cellar"])
         self.assertIn("[  PASSED  ] 1 test", run(build / "meter_test").stdout)
+        run("cmake", "--install", build, "--prefix", build / "installed", "--strip")
+        moved = (build / "installed").rename(build / "moved")
+        self.assertEqual(run(moved / "bin/consumer", data).stdout.splitlines(), again)
+        for library in re.findall(r"(?:libstdc\+\+|libgcc_s)\S+ => (\S+)", run("ldd", moved / "bin/consumer").stdout):
+            self.assertTrue(library.startswith((f"{moved}/", "/lib", "/usr/lib")), f"{library} is the toolchain's")
 
     def test_a_service_of_two_aggregates_runs_on_the_host(self):
         """Written from the package and the manual alone: REST, gRPC, lists, an event that was renamed."""

@@ -1,4 +1,4 @@
-# Runs .ci/run, which installs what it needs. The section "CI" of CONTRIBUTING.md describes it.
+# Installs the languages' toolchains, and runs .ci/run. The section "CI" of CONTRIBUTING.md describes it.
 name: CI
 
 on:
@@ -38,6 +38,26 @@ jobs:
           # Without a record of passed work, the last 50 commits decide what is checked first.
           fetch-depth: 51
           persist-credentials: false
+
+      - name: Install GCC, CMake and Python
+        run: cmake/install_toolchain.sh --python
+
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+
+      - name: Install Maven
+        env:
+          VERSION: 3.10.3
+        run: |
+          releases=https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven
+          curl --fail --location "$releases/$VERSION/apache-maven-$VERSION-bin.tar.gz" | tar -xz -C /usr/local/lib
+          ln -s "/usr/local/lib/apache-maven-$VERSION/bin/mvn" /usr/local/bin
 
       - name: Keep the compiler's cache and the record of passed work
         uses: actions/cache@v4

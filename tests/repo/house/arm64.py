@@ -1,5 +1,6 @@
-"""Cross-compiles the tutorial's service and the store's tests for arm64, and runs them under qemu. Needs Debian.
+"""Cross-compiles the tutorial's service and the store's tests for arm64, and runs them under qemu.
 
+It needs Debian and micromamba.
 Emulation checks the code for that processor, and its stored formats. It does not check Arm's weaker memory ordering.
 CMAKE_BUILD_PARALLEL_LEVEL limits the number of compilers.
 """
@@ -10,6 +11,7 @@ import os
 import pathlib
 import random
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -102,7 +104,9 @@ if __name__ == "__main__":
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 31))
     ARGS, rest = parser.parse_known_args()
     if os.environ.get("DAYBOOK_DEPS") == "conda":
-        sys.exit("arm64 needs Debian's cross compiler and libraries. Run it on Debian, with DAYBOOK_DEPS=system.")
+        sys.exit("arm64 needs Debian's Clang and libraries. Run it on Debian, with DAYBOOK_DEPS=system.")
+    if not shutil.which("micromamba"):
+        sys.exit("arm64 needs micromamba on the PATH. docs/install.md says how to get it.")
     print(f"seed {ARGS.seed}", flush=True)
     build()
     unittest.main(argv=[sys.argv[0], *rest], verbosity=2)

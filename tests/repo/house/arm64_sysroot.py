@@ -1,6 +1,6 @@
-"""Unpacks Debian's arm64 libraries into a folder, for cross-compiling and for qemu.
+"""Unpacks Debian's arm64 libraries and conda-forge's libstdc++ into a folder, for cross-compiling and for qemu.
 
-Several of them cannot be installed next to this machine's own. So apt gets a private state, and only downloads them.
+Several of Debian's cannot be installed next to this machine's own. So apt gets a private state, and only downloads.
 """
 
 import os
@@ -18,7 +18,13 @@ PLUGIN = "usr/bin/grpc_cpp_plugin"
 def packages() -> list[str]:
     """The libraries of the part `build` in packages.txt. gRPC's CMake package also needs its plugins to exist."""
     part = (ROOT / "cmake/packages.txt").read_text("utf-8").partition("\n# build:")[2].partition("\n\n")[0]
-    return [line for line in part.splitlines() if line.endswith("-dev")] + ["libc6-dev", "protobuf-compiler-grpc"]
+    return [line for line in part.splitlines() if line.endswith("-dev")] + ["protobuf-compiler-grpc"]
+
+
+def gcc_packages() -> list[str]:
+    """The headers and runtime libraries of the GCC in environment.yml."""
+    [version] = re.findall(r"- gxx=(\S+)", (ROOT / "cmake/environment.yml").read_text("utf-8"))
+    return [f"{library}-devel_linux-aarch64={version}" for library in ("libgcc", "libstdcxx")]
 
 
 def download(folder: pathlib.Path) -> list[pathlib.Path]:
@@ -48,7 +54,7 @@ def relocate(sysroot: pathlib.Path) -> None:
 
 def create(sysroot: pathlib.Path) -> None:
     """Does nothing if the folder already has these packages, and has not moved."""
-    complete, wanted = sysroot / "complete", "\n".join([str(sysroot), *packages()])
+    complete, wanted = sysroot / "complete", "\n".join([str(sysroot), *packages(), *gcc_packages()])
     if complete.exists() and complete.read_text("utf-8") == wanted:
         return
     shutil.rmtree(sysroot, ignore_errors=True)
@@ -59,6 +65,8 @@ def create(sysroot: pathlib.Path) -> None:
     if not (sysroot / "lib").exists():  # since Debian 13, packages have no files there
         (sysroot / "lib").symlink_to("usr/lib")
     relocate(sysroot)
+    subprocess.run(["micromamba", "create", "--yes", "--quiet", "--no-deps", "--override-channels", "--channel",
+                    "conda-forge", "--prefix", sysroot / "conda", *gcc_packages()], check=True)
     # The build runs this program, so it must be this machine's.
     (sysroot / PLUGIN).unlink()
     (sysroot / PLUGIN).symlink_to(f"/{PLUGIN}")

@@ -1,8 +1,11 @@
-# Debian's cross compiler, with the sysroot that arm64_sysroot.py creates. Pass that folder as CMAKE_SYSROOT.
+# Clang, with the sysroot that arm64_sysroot.py creates. Pass that folder as CMAKE_SYSROOT.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
-set(DAYBOOK_MOLD OFF)  # the cross compiler does not find it
+set(CMAKE_CXX_COMPILER clang++-22)
+set(CMAKE_CXX_COMPILER_TARGET aarch64-linux-gnu)
+file(GLOB gcc ${CMAKE_SYSROOT}/conda/lib/gcc/*/*)
+set(CMAKE_CXX_FLAGS_INIT --gcc-install-dir=${gcc})
+set(CMAKE_EXE_LINKER_FLAGS_INIT "-fuse-ld=mold -Wl,-rpath,${gcc}")
 
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)

@@ -1,6 +1,6 @@
 """Follows the README in a fresh clone on a minimal system. Needs root.
 
-  debian13   as root on Debian 13, with its packages
+  debian13   as root on Debian 13, with its libraries and the compiler of cmake/install_toolchain.sh
   conda      as an ordinary user on a system without a compiler, where only micromamba is installed
 
 The clone includes uncommitted changes. Without the step clone, it is only updated, and its builds continue.

@@ -54,7 +54,7 @@ class System:
     user: int
     home: str
     builds: str  # where ./dev is expected to build, which shows the libraries that it chose
-    programs: tuple[str, ...] = ()  # copied from this machine
+    setup: tuple[str, ...] = ()  # shell commands that run once, in the clone
 
     def outside(self, path: str) -> pathlib.Path:
         """The place on this machine of a path in the system."""
@@ -75,7 +75,7 @@ class System:
         root, complete = self.outside("/"), self.outside("/complete")
         if complete.exists():
             return
-        programs = [shutil.which(name) or sys.exit(f"{self.name} needs {name} on the PATH") for name in self.programs]
+        micromamba = shutil.which("micromamba") or sys.exit(f"{self.name} needs micromamba on the PATH")
         shutil.rmtree(root, ignore_errors=True)
         root.mkdir(parents=True)
         subprocess.run(["debootstrap", "--variant=minbase", "--include=ca-certificates", self.suite, root], check=True)
@@ -85,12 +85,14 @@ class System:
         # As in a container image, ./dev has to fetch the package lists itself.
         for listed in (root / "var/lib/apt/lists").glob("*_*"):
             listed.unlink()
-        for program in programs:
-            shutil.copy(program, root / "usr/local/bin")
+        shutil.copy(micromamba, root / "usr/local/bin")
         if self.user != 0:
             subprocess.run(["chroot", root, "/usr/sbin/useradd", "--create-home", f"--uid={self.user}",
                             f"--home-dir={self.home}", pathlib.Path(self.home).name], check=True)
         self._copy_network_settings()
+        self.update_clone()
+        for command in self.setup:
+            subprocess.run(self.inside("sh", "-c", command), check=True)
         complete.touch()
 
     def _copy_network_settings(self) -> None:
@@ -127,8 +129,9 @@ class System:
 
 
 SYSTEMS = {system.name: system for system in (
-    System("debian13", "trixie", user=0, home="/root", builds="build"),
-    System("conda", "bookworm", user=1000, home="/home/developer", builds="build/conda", programs=("micromamba",)),
+    System("debian13", "trixie", user=0, home="/root", builds="build",
+           setup=("cmake/install_toolchain.sh --python",)),
+    System("conda", "bookworm", user=1000, home="/home/developer", builds="build/conda"),
 )}
 
 

@@ -7,6 +7,7 @@ import contextlib
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -32,6 +33,22 @@ def call(*arguments: object) -> str:
     return subprocess.check_output([*BUILDAH, *map(str, arguments)], text=True).strip()
 
 
+def trust_our_proxy(root: pathlib.Path) -> None:
+    """Copies this machine's own certificates. They take effect when ca-certificates is installed."""
+    certificates = pathlib.Path("/usr/local/share/ca-certificates")
+    if certificates.is_dir():
+        shutil.copytree(certificates, root / certificates.relative_to("/"), dirs_exist_ok=True)
+
+
+def micromamba() -> str:
+    """The name of an image with only this machine's micromamba."""
+    program = shutil.which("micromamba") or sys.exit("The images need micromamba on the PATH.")
+    image, container = "localhost/micromamba", call("from", "scratch")
+    call("add", "--quiet", container, os.path.realpath(program), "/bin/micromamba")
+    call("commit", "--quiet", "--rm", "--timestamp=0", container, image)  # the same image keeps later layers cached
+    return image
+
+
 def debian(suite: str) -> str:
     """The name of an image with a minimal Debian system. It is imported from debootstrap once."""
     image = f"localhost/debian-{suite}"
@@ -41,6 +58,7 @@ def debian(suite: str) -> str:
             subprocess.run(["debootstrap", "--variant=minbase", suite, root], check=True)
             for file in (*root.glob("var/lib/apt/lists/*_*"), *root.glob("var/cache/apt/archives/*.deb")):
                 file.unlink()
+            trust_our_proxy(root)
             container = call("from", "scratch")
             call("add", "--quiet", container, root, "/")
             call("commit", "--quiet", "--rm", container, image)

@@ -97,6 +97,12 @@ class ContainerTest(unittest.TestCase):
         [base] = re.findall(r"(?m)^ARG BASE=.*$", (CONTAINER / "Containerfile").read_text("utf-8"))
         self.assertIn(f"{base}\n", text)
 
+    def test_only_the_images_that_compile_have_the_toolchain(self) -> None:
+        text = (CONTAINER / "Containerfile").read_text("utf-8")
+        self.assertEqual(re.findall(r"(?m)^FROM toolchain AS (\S+)$", text), ["build", "sdk"])
+        [copied] = re.findall(r"(?m)^COPY (.*) /toolchain/$", text)
+        self.assertEqual([file for file in copied.split() if not (ROOT / file).is_file()], [])
+
     def test_the_image_is_built_from_all_the_sources_that_it_needs(self) -> None:
         text = (CONTAINER / "Containerfile").read_text("utf-8").replace("\\\n", "")
         self.assertIn(" ./dev build --package ", text)

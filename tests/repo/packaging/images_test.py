@@ -1,6 +1,6 @@
 """Builds the packages and the images, and follows the manual with them. Needs root.
 
-  release        a minimal system with only the packages of ./dev release builds and serves a new project
+  release        a minimal system with the packages of ./dev release and a toolchain builds and serves a new project
   devcontainer   so does the SDK image, with the mounts of the project's dev container
   project        the new project's image serves as an ordinary user, and backs itself up
   beneficiary    so does Beneficiary's image
@@ -13,6 +13,7 @@ import os
 import pathlib
 import platform
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -29,7 +30,6 @@ from tests.repo.packaging import buildah
 STEPS = ("release", "devcontainer", "project", "beneficiary")
 SUITE = "trixie"  # of the Containerfiles' default base
 SDK = "localhost/daybook-sdk"
-OUR_FILE = "--file=packaging/container/Containerfile"
 
 
 class Running:
@@ -83,8 +83,9 @@ def serving(container, command):
     assert process.returncode == 0, f"SIGTERM ended the service with code {process.returncode}"
 
 
-def build_sdk():
-    buildah.build(ROOT, buildah.debian(SUITE), OUR_FILE, "--target=sdk", "--tag=daybook-sdk")
+def build_ours(*options):
+    buildah.build(ROOT, buildah.debian(SUITE), "--file=packaging/container/Containerfile",
+                  f"--build-arg=MICROMAMBA={buildah.micromamba()}", *options)
 
 
 class ImagesTest(unittest.TestCase):
@@ -95,7 +96,7 @@ class ImagesTest(unittest.TestCase):
         self.project = self.folder / "order-desk"
 
     def create_project(self):
-        build_sdk()
+        build_ours("--target=sdk", "--tag=daybook-sdk")
         with buildah.container(SDK, {"/projects": self.folder}, "/projects") as sdk:
             sdk.shell(f"daybook new {self.project.name}")
 
@@ -130,12 +131,16 @@ class ImagesTest(unittest.TestCase):
     def test_release(self):
         subprocess.run([ROOT / "dev", "release"], check=True)
         base = buildah.debian(platform.freedesktop_os_release()["VERSION_CODENAME"])
-        with buildah.container(base, {"/release": ROOT / "build/dist", "/projects": self.folder}) as system:
+        shutil.copy(shutil.which("micromamba") or self.fail("micromamba is not on the PATH"), self.folder)
+        folders = {"/release": ROOT / "build/dist", "/projects": self.folder, "/toolchain": ROOT / "cmake"}
+        with buildah.container(base, folders) as system:
             system.shell("cd /release", "sha256sum --check SHA256SUMS", "apt-get update",
                          "apt-get install --yes --no-install-recommends ./libdaybook-dev_*.deb ./daybook_*.deb",
-                         f"daybook new /projects/{self.project.name}")
+                         f"daybook new /projects/{self.project.name}",  # with only Debian's older libstdc++ installed
+                         "PATH=$PATH:/projects /toolchain/install_toolchain.sh")
             # With this PATH, CMake finds the package through the link /lib.
-            self.check_project_builds_and_serves(system, f"/projects/{self.project.name}", "PATH=/bin:/usr/bin")
+            path = "PATH=/usr/local/bin:/bin:/usr/bin"
+            self.check_project_builds_and_serves(system, f"/projects/{self.project.name}", path)
 
     def test_devcontainer(self):
         self.create_project()
@@ -154,7 +159,7 @@ class ImagesTest(unittest.TestCase):
         self.check_image("localhost/order-desk", self.project / "README.md")
 
     def test_beneficiary(self):
-        buildah.build(ROOT, buildah.debian(SUITE), OUR_FILE, "--tag=beneficiary")
+        build_ours("--tag=beneficiary")
         self.check_image("localhost/beneficiary", ROOT / "README.md", "--bos_records=/sample/records.ndjson.gz",
                          "--bos_instance=uk")
 

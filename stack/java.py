@@ -16,7 +16,7 @@ LOGGING = ROOT / "stack" / "config" / "log4j.properties"
 def java():
     found = shutil.which("java")
     if not found:
-        raise Problem("java is not installed", "Install it: apt-get install default-jre-headless")
+        raise Problem("java is not installed", "Install Java 25, for example from conda-forge (openjdk).")
     return pathlib.Path(found).resolve()
 
 
@@ -33,7 +33,7 @@ def jars(name):
 def _fetch(name, pom, folder):
     maven = shutil.which("mvn")
     if not maven:
-        raise Problem("mvn is not installed", "Install it: apt-get install maven")
+        raise Problem("mvn is not installed", "Install Maven 3.10, and put mvn on the PATH.")
     say(f"fetching the jars of {name} (once)")
     scratch, log = folder.with_suffix(".part"), folder.with_suffix(".log")
     shutil.rmtree(scratch, ignore_errors=True)

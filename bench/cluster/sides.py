@@ -1,7 +1,5 @@
 """Daybook and Kafka Streams as two instances that share their work, each with its callers."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import pathlib
@@ -147,7 +145,7 @@ def compiled(scratch: pathlib.Path) -> pathlib.Path:
     folder = scratch / "classes"
     jars = java.jars("streams")
     argv = java.command(jars, "org.eclipse.jdt.internal.compiler.batch.Main",
-                        ["-17", "-nowarn", "-d", folder, "-cp", ":".join(map(str, jars)), *SOURCES.glob("*.java")])
+                        ["-25", "-nowarn", "-d", folder, "-cp", ":".join(map(str, jars)), *SOURCES.glob("*.java")])
     done = subprocess.run([str(part) for part in argv], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           check=False)
     if done.returncode != 0:

@@ -1,7 +1,5 @@
 """The command line behind ./dev bench peers."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import dataclasses
@@ -17,7 +15,7 @@ from stack.base import RELEASE, Problem, say, scratch_folder
 DESCRIPTION = """Compares Daybook with two frameworks on PostgreSQL (Axon 5 and Pekko Persistence) and four stores
 (tephra, UmaDB, VarveDB and a PostgreSQL table). Each appends single events to 10,000 streams. Daybook and the
 frameworks execute whole commands. The stores have no commands, so each is measured twice: with a caller that knows the
-stream version, and with one that reads the stream first. The frameworks need Maven and a JDK 21 or later, and the
+stream version, and with one that reads the stream first. The frameworks need Maven and a JDK 25 or later, and the
 stores need cargo. A peer that fails to build or start is skipped. The first run compiles the peers. Keep the machine
 otherwise idle."""
 

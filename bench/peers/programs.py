@@ -1,7 +1,5 @@
 """Builds the peers' programs: Rust with cargo, Java with Maven and javac. All output goes to build/peers."""
 
-from __future__ import annotations
-
 import dataclasses
 import hashlib
 import os
@@ -16,8 +14,8 @@ from stack.base import ROOT, Problem
 
 PACKAGE = ROOT / "bench" / "peers"
 OUTPUT = ROOT / "build" / "peers"
-JAVA_MIN = 21  # for Axon 5
-COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
+JAVA_MIN = 25
+COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 JVM_OPTIONS = ("-Xms2g", "-Xmx2g", "-XX:+UseParallelGC", "-XX:+AlwaysPreTouch",
                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
 
@@ -69,7 +67,7 @@ def _jars(pom: pathlib.Path, jdk: pathlib.Path) -> pathlib.Path:
     if folder.is_dir():
         return folder
     if not shutil.which("mvn"):
-        raise Problem("Maven is not installed", "Install it: apt-get install maven")
+        raise Problem("Maven is not installed", "Install Maven 3.10, and put mvn on the PATH.")
     part = folder.with_suffix(".part")
     shutil.rmtree(part, ignore_errors=True)
     part.mkdir(parents=True)

@@ -54,9 +54,9 @@ class FailuresTest(unittest.TestCase):
 
     def test_missing_programs_are_named_with_their_package(self):
         with mock.patch.dict(os.environ, {"PATH": str(self.path)}):
-            with self.assertRaisesRegex(Problem, "apt-get install default-jre-headless"):
+            with self.assertRaisesRegex(Problem, "Install Java 25"):
                 java.java()
-            with self.assertRaisesRegex(Problem, "apt-get install maven"):
+            with self.assertRaisesRegex(Problem, "Install Maven 3.10"):
                 java.jars("kafka")
         with mock.patch("stack.postgres.BINARIES", self.path), self.assertRaisesRegex(Problem, "apt-get install postg"):
             Postgres(self.path / "pg").start()

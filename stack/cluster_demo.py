@@ -1,8 +1,6 @@
 """What ./dev demo --instances=3 does: BOS changes and clients write through every instance of the command side. One
 instance is killed, and its partitions fail over. No request may fail, and no change may be lost."""
 
-from __future__ import annotations
-
 import collections
 import concurrent.futures
 import dataclasses

@@ -16,8 +16,6 @@ standard input does, or by SIGTERM or SIGINT. Then nothing is left: no process a
 directory.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

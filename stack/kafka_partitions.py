@@ -4,8 +4,6 @@ Kafka's protocol by hand (https://kafka.apache.org/protocol): its own tools star
 Python client cannot change the order of replicas, of which the first is the preferred leader.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 import time

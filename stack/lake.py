@@ -53,7 +53,7 @@ class Beneficiary(Component):
     def is_ready(self) -> bool:
         return web.ask(f"http://{self.admin}/readyz").status == 200
 
-    def start_with_history(self) -> "Beneficiary":
+    def start_with_history(self) -> Beneficiary:
         """Reads a recorded snapshot of BOS, and then the later changes. Together they would give only final states."""
         self.directory.mkdir(parents=True, exist_ok=True)
         lines, records = gzip.decompress(RECORDING.read_bytes()).splitlines(), self.directory / "records.ndjson"

@@ -18,7 +18,7 @@ def data_fault(what: str) -> str:
     return f"\nDATA FAULT: {what}\n"  # on a line of its own, whatever the check printed before it
 
 
-def print_crash(process: "subprocess.Popen[str]", log: Iterable[str]) -> None:
+def print_crash(process: subprocess.Popen[str], log: Iterable[str]) -> None:
     """Prints how a process under test ended, unless it ended well or was killed by the test. Its log comes too, as it
     may hold a sanitizer's report."""
     code = process.returncode

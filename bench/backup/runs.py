@@ -1,7 +1,5 @@
 """Runs a service with a continuous backup under load, and restores it."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """The figures of two clusters as a table, and as a page with bars."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Mapping, Sequence
 from typing import Any

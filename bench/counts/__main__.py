@@ -1,7 +1,5 @@
 """The command line behind ./dev bench counts."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import pathlib

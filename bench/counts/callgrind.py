@@ -1,7 +1,5 @@
 """Counts instructions in user space and allocations, by thread."""
 
-from __future__ import annotations
-
 import collections
 import os
 import pathlib

@@ -1,7 +1,5 @@
 """The workloads of a sorted and searched list, with the rows of ./dev bench pages."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterable
 from typing import Any

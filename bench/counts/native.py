@@ -1,7 +1,5 @@
 """Measures CPU time, system calls and stored bytes, with the services at full speed."""
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import ctypes

@@ -1,7 +1,5 @@
 """Prints the figures, their parts, and how they compare with their targets."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 Parts = dict[str, float]  # one figure, by thread, system call or folder

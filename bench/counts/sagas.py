@@ -1,7 +1,5 @@
 """The workloads of a long list of sagas."""
 
-from __future__ import annotations
-
 import json
 import pathlib
 import socket

@@ -1,7 +1,5 @@
 """A service with its workload and its client."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import time

@@ -1,7 +1,5 @@
 """A client that sends requests in waves, so that the service's batch sizes depend little on the machine."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import json

@@ -1,7 +1,5 @@
 """The requests of each workload, and the program that serves them."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """The command line behind ./dev bench creates."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import pathlib

@@ -1,7 +1,5 @@
 """The figures of creates as a table, and as a page."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """The command line behind ./dev bench growth."""
 
-from __future__ import annotations
-
 import argparse
 import pathlib
 import sys

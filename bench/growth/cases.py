@@ -1,7 +1,5 @@
 """Event stores of different sizes: filled, measured in turn, killed and opened again."""
 
-from __future__ import annotations
-
 import dataclasses
 import pathlib
 import shutil

@@ -1,7 +1,5 @@
 """The figures of event stores of different sizes as a table, and as a page with plots."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Mapping, Sequence
 from typing import Any

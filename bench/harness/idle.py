@@ -1,7 +1,5 @@
 """Waits until nothing is left to do of what was measured last."""
 
-from __future__ import annotations
-
 import pathlib
 import time
 

@@ -1,7 +1,5 @@
 """What the pages and tables of the benchmarks have in common."""
 
-from __future__ import annotations
-
 import html
 import math
 import os

@@ -1,7 +1,5 @@
 """How much of the processors a program has used."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import pathlib

@@ -1,7 +1,5 @@
 """The service under test: processes of their own, so that their processor time can be told from that of the load."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import re

@@ -1,7 +1,5 @@
 """A program that measures whenever it is asked to: build/release/bench/command_side, or one of bench/peers."""
 
-from __future__ import annotations
-
 import json
 import os
 import pathlib

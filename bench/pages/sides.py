@@ -1,7 +1,5 @@
 """The same rows and pages in Daybook and in PostgreSQL."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import http.client

@@ -1,7 +1,5 @@
 """The PostgreSQL server of one peer."""
 
-from __future__ import annotations
-
 from stack.base import HOST
 from stack.postgres import USER, Postgres
 

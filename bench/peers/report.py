@@ -1,7 +1,5 @@
 """The figures of Daybook and its peers as a table, and as a page with bars."""
 
-from __future__ import annotations
-
 import statistics
 import textwrap
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """One side while it runs: its program, its database, and the count of what it has acknowledged."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import re

@@ -1,7 +1,5 @@
 """Daybook and its peers: what each promises when it answers, and how its work differs from the others'."""
 
-from __future__ import annotations
-
 import dataclasses
 
 

@@ -1,7 +1,5 @@
 """Runs a JVM until its JIT compiler has finished and its rate is steady."""
 
-from __future__ import annotations
-
 import dataclasses
 import statistics
 import time

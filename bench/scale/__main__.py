@@ -3,8 +3,6 @@ The workloads are atomic transfers over HTTP with the ledger in PostgreSQL, and 
 aggregates. The database and the broker are reported separately. Ends with a sizing estimate.
 Takes about nine minutes. Keep the machine otherwise idle."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import dataclasses

@@ -1,7 +1,5 @@
 """Sends one workload to one shape, and charges each process for it."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import pathlib

@@ -1,7 +1,5 @@
 """The deployments that are compared, and how to start one."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import pathlib

@@ -4,8 +4,6 @@ The CPU time of one of n instances is modelled as `repeated + divided / n`. Ever
 accounts' read model. The rest is assumed to cost the same per transfer at any rate, and with any number of instances.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any

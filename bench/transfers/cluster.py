@@ -1,7 +1,5 @@
 """A rising load on several instances with one partition each, next to one instance under the same load."""
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable
 

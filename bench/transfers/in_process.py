@@ -1,7 +1,5 @@
 """Transfers without HTTP (engine_main.cc), in alternating rounds with commands on cached aggregates."""
 
-from __future__ import annotations
-
 import pathlib
 import statistics
 import tempfile

@@ -1,7 +1,5 @@
 """One rate for many minutes: whether the service keeps up, slows down, calls both banks and conserves money."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import statistics

@@ -1,7 +1,5 @@
 """The figures of transfers as a table, and as a page with plots."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

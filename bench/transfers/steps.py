@@ -1,7 +1,5 @@
 """The profiles of transfers, the rates at which they are sent, and the measurement of each."""
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import math

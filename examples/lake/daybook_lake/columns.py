@@ -2,14 +2,14 @@
 
 import itertools
 import re
-from typing import Any, TypeAlias
+from typing import Any
 
 import pyarrow as pa
 
 from . import log
 
-Field: TypeAlias = dict[str, Any]
-DeltaType: TypeAlias = str | dict[str, Any]
+type Field = dict[str, Any]
+type DeltaType = str | dict[str, Any]
 
 ORIGIN = "daybook.origin"  # the key in a field's metadata that says what the column holds
 TIMESTAMP = pa.timestamp("us", "UTC")

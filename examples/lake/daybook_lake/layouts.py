@@ -24,7 +24,7 @@ class History:
         present = [not names.isdisjoint(layout) for layout in self.layouts]
         return bool(present) and (not present[-1] or present != sorted(present))
 
-    def after(self, sequence: int, row: Any) -> "History":
+    def after(self, sequence: int, row: Any) -> History:
         if sequence <= self.sequence:
             return self
         later = dataclasses.replace(self, is_retired=getattr(row, "table_retired", False))

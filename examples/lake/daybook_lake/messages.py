@@ -5,7 +5,7 @@ import json
 import re
 from collections.abc import Callable, Sequence
 from operator import attrgetter
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import daybook
 import pyarrow as pa
@@ -15,7 +15,7 @@ from google.protobuf.descriptor import FieldDescriptor as Proto
 from . import log
 from .columns import ARROW_TYPES, MICROS, ORIGIN, TIMESTAMP, DeltaType, Field, array_of, column_for, map_of, struct_of
 
-Personal: TypeAlias = bool | dict[str, "Personal"]  # what an erasure clears: all, nothing, or these fields
+type Personal = bool | dict[str, Personal]  # what an erasure clears: all, nothing, or these fields
 
 _PERSONAL_OPTION = 72701  # daybook.v1.personal
 _SCALARS = {Proto.CPPTYPE_BOOL: "boolean", Proto.CPPTYPE_DOUBLE: "double", Proto.CPPTYPE_FLOAT: "float",

@@ -70,7 +70,7 @@ class SampleProjectTest(unittest.TestCase):
             self.write(file.relative_to(ROOT), file.read_text("utf-8"))
         for name in ("lint", "new_files"):
             text = (ROOT / f"tests/repo/lint/{name}.py").read_text("utf-8")
-            self.write(f"tests/repo/lint/{name}.py", FAKE_PROGRAM + text.replace("from __future__", "# "))
+            self.write(f"tests/repo/lint/{name}.py", FAKE_PROGRAM + text)
         self.write("tests/repo/lint/existing_files.txt", "framework/daybook/app/old.h\n")
         self.write("tests/repo/check/covered.toml", COVERED)
         self.write("cmake/environment.yml", "")

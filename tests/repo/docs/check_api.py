@@ -3,8 +3,6 @@
 usage: check_api.py      also as ./dev docs
 """
 
-from __future__ import annotations
-
 import json
 import pathlib
 import re

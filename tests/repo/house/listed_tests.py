@@ -4,8 +4,6 @@ CTest empties its log of the last run even if it only lists tests, and run_tests
 from a folder elsewhere.
 """
 
-from __future__ import annotations
-
 import json
 import pathlib
 import subprocess

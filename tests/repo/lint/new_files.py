@@ -17,8 +17,6 @@ was found until then is reported as usual. The files changed last are checked fi
 Other versions of clang-tidy have other findings. Without version 14, the C++ files are skipped.
 """
 
-from __future__ import annotations
-
 import concurrent.futures
 import hashlib
 import json
@@ -124,7 +122,8 @@ def mark_of(path: str, options: list[str]) -> pathlib.Path | None:
     """The file that is there if nothing was found in the same text with the same headers; None if it does not compile.
 
     Next to the compiler's cache, so that a new clone finds it too."""
-    whole = subprocess.run(["clang++-22", "-E", "-P", "-xc++", *options, path], cwd=ROOT, capture_output=True, check=False)
+    whole = subprocess.run(["clang++-22", "-E", "-P", "-xc++", *options, path], cwd=ROOT, capture_output=True,
+                           check=False)
     if whole.returncode != 0:
         return None
     parts = [path.encode(), (ROOT / path).read_bytes(), whole.stdout, (ROOT / ".clang-tidy").read_bytes()]

@@ -3,8 +3,6 @@
 Allowed are new paths, methods, fields and answers, and requests that may be more than they could.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

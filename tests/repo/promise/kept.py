@@ -122,7 +122,6 @@ class KeptTest(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="daybook-kept-")
         self.addCleanup(folder.cleanup)
         with tarfile.open(HERE / "kept" / archive) as data:
-            data.extraction_filter = getattr(tarfile, "data_filter", None)  # Python 3.11.2 has no filters
             data.extractall(folder.name)
         return pathlib.Path(folder.name)
 

@@ -1,7 +1,5 @@
 """Starts each program with the settings that turn on all of its routes and topics."""
 
-from __future__ import annotations
-
 import contextlib
 import pathlib
 import tempfile

@@ -6,8 +6,6 @@ nothing. The programs that need Kafka get a broker of their own.
 usage: routes.py PROGRAM…   compares the routes of these programs with the recorded ones
 """
 
-from __future__ import annotations
-
 import pathlib
 import re
 import sys

@@ -7,8 +7,6 @@ CMAKE-PACKAGE is the DaybookConfig.cmake of a build, CONTRACTS the program promi
 separate so that the first tier need not compile them. Additions pass; update.py rewrites the snapshots.
 """
 
-from __future__ import annotations
-
 import json
 import pathlib
 import re

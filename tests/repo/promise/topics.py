@@ -5,8 +5,6 @@ Beneficiary's public topics are in recorded/contracts.txt, which needs no broker
 usage: topics.py PROGRAM…   compares the topics of these programs with the recorded ones
 """
 
-from __future__ import annotations
-
 import pathlib
 import subprocess
 import sys

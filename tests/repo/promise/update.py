@@ -3,8 +3,6 @@
 usage: update.py BUILD-FOLDER   the folder of a complete build
 """
 
-from __future__ import annotations
-
 import pathlib
 import sys
 

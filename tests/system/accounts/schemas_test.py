@@ -3,8 +3,6 @@
     schemas_test.py ACCOUNTS [CommandSideTest | KafkaTest]
 """
 
-from __future__ import annotations
-
 import json
 import pathlib
 import sys

@@ -45,18 +45,13 @@ class PageTest(unittest.TestCase):
     def setUp(self):
         self.directory = tempfile.TemporaryDirectory(prefix="daybook-page-")
         self.addCleanup(self.directory.cleanup)
-        self.bos = self.enterContext_(Upstream(page_of(5)))
-        self.daybook = self.enterContext_(Upstream(page_of(5)))
-        self.switch = self.enterContext_(SwitchProcess(BINARY, self.directory.name, self.bos.address,
-                                                       self.daybook.address, "--settling_time=2s",
-                                                       "--daybook_timeout=30s"))
+        self.bos = self.enterContext(Upstream(page_of(5)))
+        self.daybook = self.enterContext(Upstream(page_of(5)))
+        self.switch = self.enterContext(SwitchProcess(BINARY, self.directory.name, self.bos.address,
+                                                      self.daybook.address, "--settling_time=2s",
+                                                      "--daybook_timeout=30s"))
         self.browser.new_page()
         self.browser.viewport(1280, 900)
-
-    def enterContext_(self, manager):  # unittest has its own from Python 3.11 on
-        value = manager.__enter__()
-        self.addCleanup(manager.__exit__, None, None, None)
-        return value
 
     def open(self):
         self.browser.open(f"http://127.0.0.1:{self.switch.ports['admin']}/")

@@ -1,7 +1,5 @@
 """Clients that put load on several instances of the Beneficiary service, and remember what was acknowledged."""
 
-from __future__ import annotations
-
 import json
 import random
 import sys

@@ -3,8 +3,6 @@
     cluster_commands_test.py BENEFICIARY DAYBOOK
 """
 
-from __future__ import annotations
-
 import json
 import os
 import pathlib

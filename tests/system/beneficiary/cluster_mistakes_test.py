@@ -3,8 +3,6 @@
     cluster_mistakes_test.py BENEFICIARY
 """
 
-from __future__ import annotations
-
 import json
 import pathlib
 import subprocess

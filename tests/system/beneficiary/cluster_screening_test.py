@@ -7,8 +7,6 @@ once. All questions about one beneficiary had the same idempotency key.
     cluster_screening_test.py BINARY [--kills 3] [--seed N]
 """
 
-from __future__ import annotations
-
 import argparse
 import base64
 import contextlib

@@ -3,8 +3,6 @@
     cluster_test.py BINARY
 """
 
-from __future__ import annotations
-
 import itertools
 import pathlib
 import random

@@ -1,7 +1,5 @@
 """Calls the gRPC API of the Beneficiary service with curl, for tests that need only the status."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

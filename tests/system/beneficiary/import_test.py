@@ -4,8 +4,6 @@ backup of an instance continues in its cluster, and begins another one.
     import_test.py BINARY DAYBOOK
 """
 
-from __future__ import annotations
-
 import concurrent.futures
 import json
 import pathlib

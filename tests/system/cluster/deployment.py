@@ -3,8 +3,6 @@
 One network connects the instances to the brokers, and another one to each other. Clients always reach them.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import pathlib

@@ -10,8 +10,6 @@ With --link-seeds, each of N seeds gets a new cluster with the default session t
 Writes at the sound instances must then resume within four session timeouts.
 """
 
-from __future__ import annotations
-
 import argparse
 import collections
 import contextlib

@@ -1,7 +1,5 @@
 """A broker as companies run it: ACLs, passwords, Kafka's own session limits, and an administrator for the topics."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import pathlib

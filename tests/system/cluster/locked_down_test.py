@@ -3,8 +3,6 @@
     locked_down_test.py FOLDER_OF_THE_PROGRAMS
 """
 
-from __future__ import annotations
-
 import ctypes
 import json
 import pathlib

@@ -11,8 +11,6 @@
 It needs no root, and changes nothing that another process can see.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os

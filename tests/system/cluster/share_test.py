@@ -6,8 +6,6 @@ INTAKE takes commands for beneficiaries and has no read models. A witness then r
 acknowledged command is in it once. Each instance has an equal share, and a restart moves none of it.
 """
 
-from __future__ import annotations
-
 import argparse
 import collections
 import json

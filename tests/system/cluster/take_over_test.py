@@ -7,8 +7,6 @@ killed, or not told at all. Meanwhile leaders move, and brokers are killed and c
 journal from outside: every answered command is in it once, no command twice, and all copies are equal to it.
 """
 
-from __future__ import annotations
-
 import argparse
 import collections
 import pathlib

@@ -3,7 +3,6 @@
 usage: edge_test.py ACCOUNTS
 """
 
-from __future__ import annotations
 import socket
 import ssl
 import sys

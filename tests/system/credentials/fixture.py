@@ -1,7 +1,5 @@
 """Issues certificates, mounts them as Kubernetes does, and starts the accounts service."""
 
-from __future__ import annotations
-
 import pathlib
 import tempfile
 import time

@@ -1,7 +1,5 @@
 """A mock OIDC issuer on loopback, for the client credentials grant."""
 
-from __future__ import annotations
-
 import base64
 import http.server
 import json

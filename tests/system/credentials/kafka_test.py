@@ -5,8 +5,6 @@ An instance that publishes events has every kind of client: admin, producer, tra
 usage: kafka_test.py ACCOUNTS
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

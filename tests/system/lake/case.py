@@ -57,7 +57,7 @@ class LakeCase(ServiceCase):
         writer.run(settings.parse([*self.flags(address), "--until_caught_up", *flags]), status := Status())
         return status
 
-    def run_program(self, address: str, *flags: str) -> "subprocess.CompletedProcess[str]":
+    def run_program(self, address: str, *flags: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run([*lake.COMMAND, *self.flags(address), "--until-caught-up", *flags], capture_output=True,
                               text=True, timeout=240, check=False)
 

@@ -43,7 +43,7 @@ class Connection(asyncio.Protocol):
         self.refusal_seconds: list[float] = []
 
     @staticmethod
-    async def open(port: int, *, reads: bool = True) -> "Connection":
+    async def open(port: int, *, reads: bool = True) -> Connection:
         loop = asyncio.get_running_loop()
         return (await loop.create_connection(lambda: Connection(reads=reads), "127.0.0.1", port))[1]
 
@@ -58,7 +58,7 @@ class Connection(asyncio.Protocol):
         for stream in list(self.calls):
             self._end(stream, succeeded=False)
 
-    def call(self, path: str, message: bytes, key: str = "") -> "asyncio.Future[bool]":
+    def call(self, path: str, message: bytes, key: str = "") -> asyncio.Future[bool]:
         result: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
         if not self.is_open:
             result.set_result(False)

@@ -4,8 +4,6 @@ A test names the places in the arguments: {data} is the data, {out} an empty fol
 {new} is another new folder for each call.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import re

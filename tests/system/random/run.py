@@ -188,7 +188,7 @@ def save(deployment: Deployment, folder: pathlib.Path) -> None:
     (folder / "plan.json").write_text(plan_file.to_json(deployment.plan), "utf-8")
     (folder / "timeline.txt").write_text(f"{deployment.plan}\n\n{deployment.report.timeline()}", "utf-8")
     history, offset = deployment.history, time.time() - time.monotonic()
-    records = [{"kind": type(one).__name__} | vars(one) for one in (*history.writes, *history.reads, *history.calls)]
+    records = [{"kind": type(one).__name__, **vars(one)} for one in (*history.writes, *history.reads, *history.calls)]
     with (folder / "history.ndjson").open("w", encoding="utf-8") as file:
         for record in sorted(records, key=lambda record: record["start"]):
             times = {name: clock_time(record[name] + offset) for name in ("start", "end") if name in record}

@@ -1,7 +1,5 @@
 """A trusted adapter as a team would write it: Confluent's client, and the contract in topics.proto."""
 
-from __future__ import annotations
-
 import importlib
 import pathlib
 import subprocess

@@ -3,8 +3,6 @@
     isolation_test.py TRANSFERS
 """
 
-from __future__ import annotations
-
 import http.server
 import json
 import sys

@@ -5,8 +5,6 @@ transfer has one end, of which both sides were told.
     kill_test.py SERVICE WITNESS [--transfers 1000000] [--kills 50] [--seed N]
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

@@ -3,8 +3,6 @@
     ledger_test.py SERVICE WITNESS
 """
 
-from __future__ import annotations
-
 import json
 import sys
 

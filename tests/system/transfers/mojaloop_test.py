@@ -3,8 +3,6 @@
     mojaloop_test.py SERVICE
 """
 
-from __future__ import annotations
-
 import os
 import pathlib
 import subprocess

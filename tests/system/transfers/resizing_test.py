@@ -6,8 +6,6 @@ partitions  imports into four partitions while transfers are open: from one that
 The cluster books its transfers atomically.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import random

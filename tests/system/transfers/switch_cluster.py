@@ -1,7 +1,5 @@
 """Instances of the transfers example on a real broker, with the banks of witness_main.cc as their load."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import math

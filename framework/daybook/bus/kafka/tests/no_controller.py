@@ -6,8 +6,6 @@ A cluster that has just started, or whose brokers were cut off for a moment, ans
 when its standard input does.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import struct

@@ -50,7 +50,7 @@ install_packages() {
 # install_with_linters [PART…]: the same, and the part lint if apt offers it.
 install_with_linters() {
   if [[ $deps == system ]]; then
-    if ! apt-cache show clang-22 >/dev/null 2>&1; then install_packages; fi  # without package lists: fetches them
+    if ! apt-cache show clang-22 >/dev/null 2>&1; then install_packages "$@"; fi  # fetches missing or old lists
     if apt-cache show clang-format-22 2>/dev/null | grep '^Filename:' >/dev/null; then set -- "$@" lint; fi
   fi
   install_packages "$@"

@@ -20,7 +20,7 @@ def missing_system_libraries() -> str:
 
 
 def missing_llvm(program: str) -> str:
-    return "" if shutil.which(program) else f"{program} is not installed. Debian 12 has that package"
+    return "" if shutil.which(program) else f"{program} is not installed. Debian 12 and 13 have that package"
 
 
 def missing_tidy() -> str:

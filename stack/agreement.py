@@ -1,11 +1,10 @@
 """Whether BOS and Daybook show the same: the first page of client/beneficiaries, asked of both for each client."""
 
-import os
 import time
 from collections.abc import Callable, Iterable
 
 from stack import web
-from stack.base import Problem, say
+from stack.base import Problem, say, shared_length
 
 PATIENCE_SECONDS = 120  # without any progress
 REPORT_SECONDS = 10
@@ -34,7 +33,7 @@ def agree(one: web.Answer, other: web.Answer) -> bool:
 
 def difference(bos: web.Answer, daybook: web.Answer) -> str:
     """Both answers, from shortly before the place where they begin to differ."""
-    same = len(os.path.commonprefix([bos.body, daybook.body]))
+    same = shared_length(bos.body, daybook.body)
     first = max(0, same - SHOWN // 4) if bos.status == daybook.status else 0
     lines = []
     for name, answer in (("BOS:    ", bos), ("Daybook:", daybook)):

@@ -9,6 +9,7 @@ import socket
 import sys
 import tempfile
 import time
+from collections.abc import Sequence
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 HOST = "127.0.0.1"
@@ -99,3 +100,9 @@ def wait_until(is_so, seconds, step=0.05):
             return False
         time.sleep(step)
     return result
+
+
+def shared_length(one: Sequence[object], other: Sequence[object]) -> int:
+    """The length of the longest prefix that both have."""
+    shorter = min(len(one), len(other))
+    return next((at for at in range(shorter) if one[at] != other[at]), shorter)

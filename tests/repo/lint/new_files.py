@@ -35,7 +35,7 @@ if not __package__:  # started by its path, as editors and Git hooks do
     sys.path[0] = str(pathlib.Path(__file__).resolve().parents[3])
 
 from stack import python
-from stack.base import Problem, say
+from stack.base import Problem, say, shared_length
 from tests import ROOT
 from tests.repo.lint import lint
 
@@ -115,7 +115,7 @@ def read_options() -> dict[str, list[str]]:
 
 def options_for(path: str, known: dict[str, list[str]]) -> list[str]:
     """Its own options, or those of the closest source: the build compiles no header, and no file it was not told of."""
-    return known.get(path) or known[max(known, key=lambda other: len(os.path.commonprefix([path, other])))]
+    return known.get(path) or known[max(known, key=lambda other: shared_length(path, other))]
 
 
 def mark_of(path: str, options: list[str]) -> pathlib.Path | None:

@@ -18,6 +18,7 @@ HERE = ROOT / "docs/site"
 BUILD = ROOT / "build/docs"
 SOURCE = BUILD / "source"
 # The npm package of each third-party script that mkdocs.yml names, and the script's path in it.
+# The theme is written for Mermaid 11.
 SCRIPTS = {"mermaid": ("@mermaid-js/tiny@11.17.2", "dist/mermaid.tiny.js"),
            "iframe-worker": ("iframe-worker@1.0.4", "shim/index.js")}
 

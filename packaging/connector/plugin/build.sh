@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the plugin for Kafka Connect. It needs Java 17 or later.
+# Builds the plugin for Kafka Connect. It targets Java 17, the oldest on which Connect and Debezium run.
 #
 #   build.sh KAFKA_LIBS PLUGIN_PATH [DEBEZIUM]      for example: build.sh /opt/kafka/libs /opt/kafka/plugins
 #

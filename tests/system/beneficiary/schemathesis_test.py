@@ -2,7 +2,7 @@
 
     schemathesis_test.py BINARY VENV_DIR [--seed N] [--seconds 120]
 
-VENV_DIR gets a virtual environment with schemathesis_requirements.txt, once, and again when that file or Python changes.
+VENV_DIR gets a virtual environment with schemathesis_requirements.txt. A change of that file or of Python renews it.
 """
 
 import argparse

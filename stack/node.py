@@ -11,7 +11,7 @@ from stack.base import CACHE, Problem, locked
 def packages(name: str, project: pathlib.Path) -> pathlib.Path:
     """Returns the folder with the packages that the project's lock file pins. None of their install scripts runs."""
     if not shutil.which("node") or not shutil.which("npm"):
-        raise Problem("Node.js or npm is not installed.", "cmake/packages.txt lists them.")
+        raise Problem("Node.js or npm is not installed.", "Install Node.js 26, for example from conda-forge (nodejs).")
     stamp = hashlib.sha256((project / "package-lock.json").read_bytes()).hexdigest()[:12]
     folder = CACHE / f"{name}-npm-{stamp}"
     with locked(f"{name}-npm"):

@@ -118,8 +118,8 @@ async function setUp(t) {
 
 function refused(call, status, code) {
   return assert.rejects(call, (error) => {
-    const response = error.response ?? error.getData().res;  // later releases of the library use the first form
-    assert.equal(response.status ?? response.statusCode, status);
+    const {response} = error;
+    assert.equal(response.status, status);
     assert.equal(response.data.errorInformation.errorCode, code);
     return true;
   });

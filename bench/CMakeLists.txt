@@ -110,6 +110,7 @@ add_executable(live_probe live/probe_main.cc live/record_watch.cc live/visible_w
 target_include_directories(live_probe PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(live_probe PRIVATE daybook_warnings daybook::kafka Boost::headers simdjson::simdjson
   Threads::Threads absl::flags absl::flags_parse absl::flags_usage)
+target_compile_options(live_probe PRIVATE -Wno-deprecated-declarations)  # Debian's Beast uses std::aligned_storage
 if(DAYBOOK_BUILD_TESTS)
   add_test(NAME bench.live COMMAND ${daybook_python} bench.live.figures_test)
   add_test(NAME bench.reports

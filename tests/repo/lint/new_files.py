@@ -14,7 +14,7 @@ Each C++ file is parsed by itself. For whole modules, tidy.py and analyzer.py in
 DAYBOOK_TEST_UNTIL (seconds since 1970; CI sets it) is the moment from which the remaining C++ files are skipped. What
 was found until then is reported as usual. The files changed last are checked first.
 
-Other versions of clang-tidy have other findings. Without version 14, the C++ files are skipped.
+Other versions of clang-tidy have other findings. Without version 22, the C++ files are skipped.
 """
 
 import concurrent.futures

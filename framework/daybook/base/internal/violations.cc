@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t kViolationsMax = 100;
 constexpr std::size_t kViolationsBytesMax = std::size_t{64} * 1024;
-constexpr std::size_t kPointerBytesMax = 4096;
+constexpr std::size_t kPointerBytesMax = kViolationsBytesMax / 2;
 constexpr std::string_view kTooManyErrors = "TOO_MANY_ERRORS";
 
 }  // namespace

@@ -121,7 +121,7 @@ class SampleProjectTest(unittest.TestCase):
             executables += f"{module}_test|unit||{folder}/tests/code_test.cc\n"
             for target, source in ((module, "code.cc"), (f"{module}_test", "tests/code_test.cc")):
                 unity = self.write(build / f"CMakeFiles/{target}.dir/Unity/0.cxx", f'#include "{folder / source}"\n')
-                command = f"g++ -I{self.root}/framework -isystem {include} -std=c++20 -o {unity}.o -c {unity}"
+                command = f"g++ -I{self.root}/framework -isystem {include} -std=c++23 -o {unity}.o -c {unity}"
                 entries.append({"command": command, "file": str(unity)})
         self.write(build / "compile_commands.json", json.dumps(entries))
         self.write(build / "build.ninja", "")

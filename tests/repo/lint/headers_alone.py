@@ -22,7 +22,7 @@ from tests.needs import need_programs
 
 MARK = "_verify_interface_header_sets"
 INCLUDE = re.compile(r'^#include ["<]([^">]+)[">]', re.MULTILINE)
-COMPILER = ["clang++-22", "-std=c++20", "-pthread"]
+COMPILER = ["clang++-22", "-std=c++23", "-pthread"]
 # The largest first.
 SHARED = ["daybook/app/host.h", "daybook/runtime/partition.h", "daybook/codec/event_codec.h", "daybook/base/strings.h",
           "google/protobuf/message.h", "gtest/gtest.h", "absl/status/statusor.h", "absl/status/status.h",

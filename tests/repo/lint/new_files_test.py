@@ -50,7 +50,7 @@ class CppTest(FolderTest):
         self.addCleanup(cache.stop)
 
     def tidy(self, name, text):
-        return new_files.tidy(self.write(name, text), ["-std=c++20", "-Wall"])
+        return new_files.tidy(self.write(name, text), ["-std=c++23", "-Wall"])
 
     def test_a_wrong_source_is_found_by_the_name_of_the_check(self):
         self.assertRegex(self.tidy("a.cc", USE_AFTER_MOVE), r"^build/.*a\.cc:5:18: error: .*use-after-move")

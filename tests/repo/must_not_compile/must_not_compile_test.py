@@ -21,7 +21,7 @@ from tests.needs import need_programs
 
 ARGS = None
 CASES = pathlib.Path(__file__).resolve().parent / "cases"
-FLAGS = ["-std=c++20", "-fdiagnostics-color=never"]
+FLAGS = ["-std=c++23", "-fdiagnostics-color=never"]
 
 
 def run(compiler, *arguments):

@@ -39,8 +39,8 @@ class AccountsTest(BackupCase):
     def create(self, holder):
         return self.post("/accounts", {"client_id": "acme", "holder": holder, "email": f"{holder}@example.com"})
 
-    def get(self, path):
-        return self.service.request("GET", path, STAFF)[2].decode()
+    def get(self, path, **headers):
+        return self.service.request("GET", path, STAFF | headers)[2].decode()
 
     def erase(self, path):
         self.until(lambda: "STATUS_VALIDATED" in self.get(path), "the account is not validated")
@@ -71,8 +71,9 @@ class AccountsTest(BackupCase):
         self.assertIn("daybook restore", unfinished.stderr)
         self.daybook(*restore, f"--erasure_register={self.register}")
         self.start()
-        self.until(lambda: "stays" in self.get("/accounts"), "the other account is not listed")
-        served = [self.get(path), self.get("/accounts"), self.create("leaves")]
+        self.until(lambda: "stays" in self.get("/accounts", Prefer="handling=lenient"), "the other one is not listed")
+        self.assertEqual(json.loads(self.get("/accounts"))["status"], 503, "the list lacks a row")
+        served = [self.get(path), self.get("/accounts", Prefer="handling=lenient"), self.create("leaves")]
         self.assertNotIn("leaves", str(served), data_fault("erased data is served"))
         retried = [(status, json.loads(body)["id"]) for status, body in (created["stays"], self.create("stays"))]
         self.assertEqual(*retried, data_fault("a retry has another outcome"))

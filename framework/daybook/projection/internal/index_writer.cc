@@ -93,8 +93,11 @@ absl::Status IndexWriter::Prepare(std::string_view model, std::string_view progr
   const bool is_wanted = !index_.definition.empty();
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> mark, models_.Get(table_, kIndexMarkKey));
   if (is_wanted ? mark == MarkOf(progress) : !mark) return absl::OkStatus();
-  Log(LogLevel::kInfo, is_wanted ? "building the indexes of a read model" : "removing the indexes of a read model",
-      {{"projection", std::string(model)}});
+  const bool is_new_table = !mark && progress.find_first_not_of('\0') == std::string_view::npos;
+  if (!is_new_table) {
+    Log(LogLevel::kInfo, is_wanted ? "building the indexes of a read model" : "removing the indexes of a read model",
+        {{"projection", std::string(model)}});
+  }
   // Batches survive in order, so after a crash this mark makes the next start repeat the work.
   store::WriteBatch marking;
   marking.Put(table_, kIndexMarkKey, "");

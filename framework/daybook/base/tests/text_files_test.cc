@@ -204,7 +204,7 @@ TEST_F(TextFilesTest, APeerSecretIsTheSameHoweverItWasSaved) {
 
 TEST_F(TextFilesTest, AnUnusablePeerSecretIsRefusedWithoutShowingIt) {
   const std::string part(31, 'q');
-  for (const std::string& saved : {std::string(), std::string("\r\n"), part + "\r\n", part + "\n" + part,
+  for (const std::string& saved : {std::string(), std::string("\r\n"), part + "\r\n", (part + "\n").append(part),
                                    part + "\u00E9", part + "\tq", std::string(4097, 'q')}) {
     const absl::Status refusal = PeerSecret::Read(File(saved)).status();
     EXPECT_TRUE(absl::IsInvalidArgument(refusal)) << saved;

@@ -219,7 +219,7 @@ bool IsPageOf(const pb::Descriptor& type, const pb::Descriptor& row) {
 
 // A view would respond with OK although nothing was executed. A read can share a command's message if its name says so.
 bool SendsCommand(const Api& api, const pb::MethodDescriptor& method) {
-  const std::string name(method.name());
+  const std::string_view name = method.name();
   for (const char* const verb : {"Get", "List", "Read", "Find", "Search"}) {
     if (name.starts_with(verb)) return false;
   }

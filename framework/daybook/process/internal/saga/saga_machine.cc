@@ -216,7 +216,7 @@ void SagaMachine::TakeArrival() {
   const auto found = std::find_if(arrivals.begin(), arrivals.end(),
                                   [&](const auto& arrival) { return arrival.step() == state_.pending().step(); });
   if (found == arrivals.end()) return;
-  const SagaState::Arrival arrival = *found;
+  const SagaState::Arrival arrival = std::move(*found);
   arrivals.erase(found);
   if (!arrival.is_rejected()) return Succeed();
   Refuse({static_cast<Code>(arrival.code()), arrival.reason(), arrival.message(), {}});

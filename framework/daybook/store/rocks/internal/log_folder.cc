@@ -62,7 +62,7 @@ absl::Status MoveLogIntoPartitionFolder(const std::string& data_dir) {
   return MoveLogIntoPartitionFolder(data_dir, rocksdb::FileSystem::Default());
 }
 
-absl::Status MoveLogIntoPartitionFolder(const std::string& data_dir, std::shared_ptr<rocksdb::FileSystem> file_system) {
+absl::Status MoveLogIntoPartitionFolder(const std::string& data_dir, const std::shared_ptr<rocksdb::FileSystem>& file_system) {
   if (data_dir.empty()) return absl::OkStatus();
   const std::string from = absl::StrCat(data_dir, "/", kEventsFolder);
   const std::string to = absl::StrCat(data_dir, "/", DataLayout::ForNew(1).logs.front());
@@ -70,7 +70,7 @@ absl::Status MoveLogIntoPartitionFolder(const std::string& data_dir, std::shared
   std::error_code unknown;
   if (!HasStore(from) && !(HasStore(to) && std::filesystem::exists(lock_file, unknown))) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(CheckIsNoBackup(data_dir));
-  CanonicalLocks files(std::move(file_system));
+  CanonicalLocks files(file_system);
   rocksdb::FileLock* lock = nullptr;
   if (const rocksdb::IOStatus locked = files.LockFile(lock_file, rocksdb::IOOptions(), &lock, nullptr); !locked.ok()) {
     return absl::FailedPreconditionError(

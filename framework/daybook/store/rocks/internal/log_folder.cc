@@ -62,7 +62,8 @@ absl::Status MoveLogIntoPartitionFolder(const std::string& data_dir) {
   return MoveLogIntoPartitionFolder(data_dir, rocksdb::FileSystem::Default());
 }
 
-absl::Status MoveLogIntoPartitionFolder(const std::string& data_dir, const std::shared_ptr<rocksdb::FileSystem>& file_system) {
+absl::Status MoveLogIntoPartitionFolder(const std::string& data_dir,
+                                        const std::shared_ptr<rocksdb::FileSystem>& file_system) {
   if (data_dir.empty()) return absl::OkStatus();
   const std::string from = absl::StrCat(data_dir, "/", kEventsFolder);
   const std::string to = absl::StrCat(data_dir, "/", DataLayout::ForNew(1).logs.front());

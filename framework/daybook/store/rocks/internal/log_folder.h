@@ -18,7 +18,8 @@ namespace daybook::store::internal {
 // kFailedPrecondition: the log is open or in a backup, or "events/0" has another one.
 // Thread safety: free functions. They hold the store's lock.
 absl::Status MoveLogIntoPartitionFolder(const std::string& data_dir);
-absl::Status MoveLogIntoPartitionFolder(const std::string& data_dir, const std::shared_ptr<rocksdb::FileSystem>& file_system);
+absl::Status MoveLogIntoPartitionFolder(const std::string& data_dir,
+                                        const std::shared_ptr<rocksdb::FileSystem>& file_system);
 
 }  // namespace daybook::store::internal
 

@@ -94,6 +94,7 @@ class Table:
     def set_properties(self, wanted: dict[str, str]) -> None:
         """Commits only if one differs."""
         if changed := dict(wanted.items() - self.properties.items()):
+            self._check_version()
             self._delta.alter.set_table_properties(changed, raise_if_not_exists=False,
                                                    commit_properties=deltalake.CommitProperties(max_commit_retries=0))
             self._advance()
@@ -112,6 +113,7 @@ class Table:
     def append(self, days: dict[datetime.date, list[pa.Table]], cursor: str) -> None:
         stored = self._stored_fields()
         if changed := [deltalake.Field.from_json(json.dumps(field)) for field in self.fields if field not in stored]:
+            self._check_version()
             self._delta.alter.add_columns(changed, commit_properties=deltalake.CommitProperties(max_commit_retries=0))
             self._advance()
         if cursor == self.cursor:

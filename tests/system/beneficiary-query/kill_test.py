@@ -162,7 +162,7 @@ class Run:
         shutil.rmtree(self.directory / "embedded")
         shutil.copytree(self.directory / "command" / "data" / "events", self.directory / "embedded" / "events")
         with Service(self.arguments.beneficiary, self.directory / "embedded",
-                     f"--compat_instance={INSTANCE}") as service:
+                     f"--compat_instance={INSTANCE}", "--drop_roles=consume_commands,publish_events") as service:
             found = answers(service, position)
         served = sum(status == 200 for status, *_ in found.values())
         if served * 10 < len(found) * 9:

@@ -4,8 +4,6 @@
 #include <optional>
 #include <string>
 
-#include "billing/v1/api.pb.h"
-
 namespace billing {
 
 using daybook::Recorded;

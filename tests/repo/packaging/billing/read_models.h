@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "account.h"
+#include "billing/v1/api.pb.h"
 #include "daybook/core/projection.h"
 #include "daybook/projection/folding.h"
 #include "invoice.h"

@@ -63,10 +63,9 @@ absl::StatusOr<std::size_t> BytesOfSetting(const absl::Flag<int>& flag, const ch
 // A size that differs from the default is the operator's choice, and stays.
 void FitDefaultCaches(Settings& settings) {
   const Settings defaults;
-  for (const auto cache : {&Settings::state_cache_bytes_max, &Settings::stream_directory_bytes_max,
-                           &Settings::read_model_cache_bytes_max}) {
-    if (settings.*cache == defaults.*cache)
-      settings.*cache = daybook::internal::Budget::OfProcess().FitCache(defaults.*cache);
+  for (const auto cache : {&Settings::state_cache_bytes_max, &Settings::spill_bytes_max,
+                           &Settings::stream_directory_bytes_max, &Settings::read_model_cache_bytes_max}) {
+    if (settings.*cache == defaults.*cache) settings.*cache = daybook::internal::FitCache(defaults.*cache);
   }
 }
 

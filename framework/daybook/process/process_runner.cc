@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/check.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -237,8 +238,16 @@ void ProcessRunner::Impl::Fail(Kind& kind, Side side, const std::string& name, T
   turn.is_busy = false;
   kind.retries.emplace(options.clock->Monotonic() + DelayAfter(turn.failures), std::pair(side, name));
   ++turn.failures;
+  turn.Recount();
   Hold(kind, turn.held, turn.row.key, {name, "", "", "", turn.failures, {}}, status);
   if (IsWorthLogging(status) && !std::exchange(turn.is_logged, true)) LogFailure(kind, name, status);
+}
+
+// The values of waiting rows have a limit of their own.
+void ProcessRunner::Impl::Turn::Recount() {
+  constexpr std::size_t kTurnBytes = 640;  // with its retry, and its record in HeldWork
+  constexpr std::size_t kWaitingRowBytes = 128;
+  memory.Resize(kTurnBytes + row.value.size() + waiting.size() * kWaitingRowBytes);
 }
 
 void ProcessRunner::Impl::QueueFirst(Turn& turn, TodoRow row) {
@@ -250,6 +259,7 @@ void ProcessRunner::Impl::TakeNext(Turn& turn) {
   turn.row = std::move(turn.waiting.front());
   turn.waiting.pop_front();
   waiting_bytes -= turn.row.value.size();
+  turn.Recount();
 }
 
 void ProcessRunner::Impl::Retry(Kind& kind) {
@@ -301,10 +311,25 @@ void ProcessRunner::Impl::Look(Kind& kind) {
   Retry(kind);
   Revisit(kind);
   const Timestamp now = DeadlineTime(kind);
-  OfferAll(kind, Side::kTakes, [&] { return kind.agenda->NextDeadline(now); });
-  OfferAll(kind, Side::kSends, [&] { return kind.agenda->NextCommand(); });
-  OfferAll(kind, Side::kTakes, [&] { return kind.agenda->NextInput(); });
+  Agenda& agenda = *kind.agenda;
+  const internal::Backlog& takes = kind.backlogs[static_cast<std::size_t>(Side::kTakes)];
+  const internal::Backlog& sends = kind.backlogs[static_cast<std::size_t>(Side::kSends)];
+  OfferAll(kind, Side::kTakes, [&] { return takes.HasReserve() ? agenda.NextDeadline(now) : std::nullopt; });
+  OfferAll(kind, Side::kSends,
+           [&] { return CheckRoom(kind, sends, "commands") ? agenda.NextCommand() : std::nullopt; });
+  OfferAll(kind, Side::kTakes, [&] { return CheckRoom(kind, takes, "inputs") ? agenda.NextInput() : std::nullopt; });
   OfferCalls(kind);
+}
+
+bool ProcessRunner::Impl::CheckRoom(Kind& kind, const internal::Backlog& backlog, std::string_view queue) {
+  if (backlog.HasRoom()) return true;
+  if (!kind.report.IsLogLimited(absl::StrCat("backlog/", ToAbsl(queue)))) {
+    Log(LogLevel::kError,
+        "pending work has filled its memory, so newer work waits on disk until some has ended. Repair what fails, or "
+        "give the service more memory",
+        {{"process", kind.category}, {"queue", std::string(queue)}});
+  }
+  return false;
 }
 
 template <class Next>
@@ -319,7 +344,8 @@ void ProcessRunner::Impl::OfferAll(Kind& kind, Side side, Next next) {
 }
 
 void ProcessRunner::Impl::Offer(Kind& kind, Side side, std::string name, TodoRow row) {
-  const auto [found, is_free] = kind.turns[static_cast<std::size_t>(side)].try_emplace(std::move(name));
+  const auto index = static_cast<std::size_t>(side);
+  const auto [found, is_free] = kind.turns[index].try_emplace(std::move(name), kind.backlogs[index]);
   Turn& turn = found->second;
   if (is_free) {
     turn.row = std::move(row);
@@ -329,10 +355,11 @@ void ProcessRunner::Impl::Offer(Kind& kind, Side side, std::string name, TodoRow
   } else if (kind.outbox == nullptr && IsDeadline(row) && !row.key.ends_with(internal::kSagaTimeout)) {
     QueueFirst(turn, std::move(row));  // an outbox has no inputs to overtake
   } else {
-    if (waiting_bytes + row.value.size() > kWaitingBytesMax) std::string().swap(row.value);
+    if (waiting_bytes + row.value.size() > daybook::internal::FitCache(kWaitingBytesMax)) std::string().swap(row.value);
     waiting_bytes += row.value.size();
     turn.waiting.push_back(std::move(row));
   }
+  turn.Recount();
 }
 
 ProcessRunner::Impl::Start ProcessRunner::Impl::Begin(Kind& kind, Side side, const std::string& name, Turn& turn) {

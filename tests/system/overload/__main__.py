@@ -103,6 +103,7 @@ async def overload(service: Service, seconds: float, seed: int) -> set[str]:
     assert writers.rest.refused + writers.grpc.refused, "nothing was refused"
     assert not writers.unexpected_statuses, f"writes got the statuses {writers.unexpected_statuses}"
     assert probes.slowest_seconds < PATIENCE_SECONDS, "a probe was slow"
+    assert memory_bytes(service.process.pid, "VmHWM") < MEMORY_BYTES // 2, "the service has exceeded its budget"
     assert probes.files_max < FILES - 32, "too few files were left for the stores"
     hoarders.close()
     await recover(writers)

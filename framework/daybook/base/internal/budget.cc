@@ -15,7 +15,8 @@ constexpr std::size_t kReservedFilesMax = 4096;
 constexpr std::size_t kConnectionsMin = 4;
 constexpr std::size_t kBytesPerConnection = std::size_t{256} << 10U;  // a quarter of it can be a small response
 constexpr std::size_t kHttpConnectionsMax = 4096;                     // the default of http::ServerOptions
-constexpr std::size_t kBytesForWholeCaches = std::size_t{2} << 30U;
+// The caches and buffers of a typical service have default sizes of about 1 GiB in all, and may take a quarter.
+constexpr std::size_t kBytesForWholeCaches = std::size_t{4} << 30U;
 
 std::size_t LeftOf(std::size_t total, std::size_t used) { return total - std::min(total, used); }
 
@@ -68,12 +69,19 @@ void Lease::GiveBack() {
   if (amount_ > 0) allowance_->GiveBack(std::exchange(amount_, 0));
 }
 
+void Lease::Resize(std::size_t amount) {
+  if (amount > amount_) allowance_->TakeAnyway(amount - amount_);
+  if (amount < amount_) allowance_->GiveBack(amount_ - amount);
+  amount_ = amount;
+}
+
 Budget::Budget(const ProcessLimits& limits)
     : limits_(limits),
       request_bytes_(limits.memory_bytes / 16),
       unread_bytes_(limits.memory_bytes / 8),
       admin_bytes_(limits.memory_bytes / 32),
-      outgoing_bytes_(limits.memory_bytes / 16) {
+      outgoing_bytes_(limits.memory_bytes / 16),
+      backlog_bytes_(limits.memory_bytes / 8) {
   const absl::MutexLock lock(&mu_);
   DivideFiles();
 }
@@ -101,10 +109,10 @@ std::shared_ptr<const StoreShare> Budget::AddStore() {
           }};
 }
 
-std::size_t Budget::FitCache(std::size_t default_bytes) const {
+std::size_t Budget::FitCache(std::size_t default_size) const {
   constexpr unsigned kMibBits = 20;
-  if (limits_.memory_bytes >= kBytesForWholeCaches) return default_bytes;
-  return default_bytes / (kBytesForWholeCaches >> kMibBits) * (limits_.memory_bytes >> kMibBits);
+  if (limits_.memory_bytes >= kBytesForWholeCaches) return default_size;
+  return default_size * (limits_.memory_bytes >> kMibBits) / (kBytesForWholeCaches >> kMibBits);
 }
 
 // The last sixteenth is for connections that are being refused or closed.

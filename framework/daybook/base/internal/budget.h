@@ -55,6 +55,8 @@ class Lease {
   bool Take(std::size_t amount, Allowance::Ceiling ceiling = Allowance::Ceiling::kWhole);
   void TakeAnyway(std::size_t amount);
   void GiveBack();
+  // Holds exactly this amount from now on, even beyond the limit.
+  void Resize(std::size_t amount);
   std::size_t amount() const { return amount_; }
 
  private:
@@ -99,11 +101,13 @@ class Budget {
   Allowance& unread_bytes() { return unread_bytes_; }
   Allowance& admin_bytes() { return admin_bytes_; }
   Allowance& outgoing_bytes() { return outgoing_bytes_; }
+  // The calls, commands and inputs of process managers that wait for their turn or for a retry.
+  Allowance& backlog_bytes() { return backlog_bytes_; }
 
   // Each store gets a fraction of what the earlier ones have left. The budget must outlive the share.
   std::shared_ptr<const StoreShare> AddStore() ABSL_LOCKS_EXCLUDED(mu_);
-  // Returns a cache's default size, reduced in proportion if the process has less than 2 GiB.
-  std::size_t FitCache(std::size_t default_bytes) const;
+  // Returns the default size of a cache or buffer, reduced in proportion if the process has less than 4 GiB.
+  std::size_t FitCache(std::size_t default_size) const;
 
  private:
   void DivideFiles() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -120,11 +124,15 @@ class Budget {
   Allowance unread_bytes_;
   Allowance admin_bytes_;
   Allowance outgoing_bytes_;
+  Allowance backlog_bytes_;
 
   absl::Mutex mu_;
   std::size_t store_files_ ABSL_GUARDED_BY(mu_) = 0;
   std::size_t memtable_bytes_ ABSL_GUARDED_BY(mu_) = 0;
 };
+
+// Every cache or buffer that fills under load takes its size from here.
+inline std::size_t FitCache(std::size_t default_size) { return Budget::OfProcess().FitCache(default_size); }
 
 }  // namespace daybook::internal
 

@@ -1,6 +1,7 @@
 #include "daybook/base/internal/process_limits.h"
 
 #include <malloc.h>
+#include <pthread.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -36,6 +37,15 @@ void LimitArenas([[maybe_unused]] rlim_t address_space_bytes) {
 #endif
 }
 
+// A thread reserves its whole stack, which is usually 8 MiB, and a service has fifty threads or more.
+void LimitStacks() {
+  constexpr std::size_t kStackBytes = std::size_t{2} << 20U;
+  pthread_attr_t defaults;
+  if (IsEmbedded() || pthread_getattr_default_np(&defaults) != 0) return;
+  if (pthread_attr_setstacksize(&defaults, kStackBytes) == 0) pthread_setattr_default_np(&defaults);
+  pthread_attr_destroy(&defaults);
+}
+
 }  // namespace
 
 std::optional<std::size_t> CgroupMemoryLimit(const std::string& membership_file, const std::string& mount) {
@@ -64,6 +74,7 @@ ProcessLimits PrepareProcessLimits() {
   if (rlimit space = {}; getrlimit(RLIMIT_AS, &space) == 0 && space.rlim_cur != RLIM_INFINITY) {
     memory = std::min<std::size_t>(memory, space.rlim_cur / 2);
     LimitArenas(space.rlim_cur);
+    LimitStacks();
   }
   return {.files = PrepareFileLimit(), .memory_bytes = memory};
 }

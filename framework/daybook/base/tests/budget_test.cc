@@ -51,8 +51,8 @@ TEST(BudgetTest, ConnectionsGetOnlyTheFilesThatStoresLeave) {
 }
 
 TEST(BudgetTest, CachesShrinkOnlyWithLittleMemory) {
-  EXPECT_EQ(Budget({.files = 1024, .memory_bytes = 2 * kGib}).FitCache(kGib / 4), kGib / 4);
-  EXPECT_EQ(Budget({.files = 1024, .memory_bytes = kGib}).FitCache(kGib / 4), kGib / 8);
+  EXPECT_EQ(Budget({.files = 1024, .memory_bytes = 4 * kGib}).FitCache(kGib / 4), kGib / 4);
+  EXPECT_EQ(Budget({.files = 1024, .memory_bytes = kGib}).FitCache(kGib / 4), kGib / 16);
 }
 
 TEST(BudgetTest, TheLowestLimitOfACgroupAndItsAncestorsCounts) {

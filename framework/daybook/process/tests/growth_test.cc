@@ -14,6 +14,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/budget.h"
+#include "daybook/process/internal/runner/backlog.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/runtime/command_batch.h"
@@ -97,12 +99,13 @@ class CountingKeyValue final : public store::PassingKeyValue {
   std::atomic<int> deadlines_deleted_ = 0;
 };
 
-// Each account has a process, which calls a bureau that nobody has opened, and sets a deadline far away. That of "ill"
-// throws.
+// Each account has a process, which calls a bureau that nobody has opened, and sets a deadline far away. Those whose
+// keys start with "ill" throw.
 struct Patient {
   static constexpr std::string_view kCategory = "patient";
   using State = pb::AccountState;  // `balance`: what was deposited
   using Input = std::variant<pb::Opened, pb::Deposited>;
+  static inline std::atomic<bool> is_cured = false;
 
   static Route RouteOf(const Recorded<pb::Opened>& r) { return Route::Start(r.stream.key()); }
   static Route RouteOf(const Recorded<pb::Deposited>& r) { return Route::Continue(r.stream.key()); }
@@ -114,7 +117,7 @@ struct Patient {
   static void React(State& state, const Recorded<pb::Deposited>& r, Reaction& out) {
     if (r.event.note() == "set") out.SetDeadline("check-up", std::chrono::hours(1));
     if (r.event.note() == "cancel") out.CancelDeadline("check-up");
-    if (r.stream.key() == "ill") throw std::runtime_error("ill");
+    if (r.stream.key().starts_with("ill") && !is_cured) throw std::runtime_error("ill");
     state.set_balance(state.balance() + r.event.amount());
   }
   static void React(State&, const DeadlineReached&, Reaction&) {}
@@ -188,6 +191,64 @@ TEST(ProcessGrowthTest, AllThatWaitsIsDoneInTheEnd) {
   EXPECT_EQ(calls, kAccounts);
   clock.Advance(absl::Hours(1));
   EXPECT_TRUE(Eventually([&] { return bank.Status().deadlines == 0; }));
+}
+
+// Each queue has only its guaranteed memory.
+class FullBacklogTest : public ::testing::Test {
+ protected:
+  static constexpr std::uint64_t kAccounts = 3000;
+
+  FullBacklogTest() {
+    memory_.set_limit(0);
+    for (std::uint64_t i = 0; i < kAccounts; ++i) bank_.Do(absl::StrCat("ill", i), Open());
+  }
+  ~FullBacklogTest() override {
+    memory_.set_limit(usual_limit_);
+    Patient::is_cured = false;
+  }
+
+  void ExpectAFullQueue() {
+    ASSERT_TRUE(Eventually([&] { return memory_.used() >= internal::Backlog::kGuaranteedBytes; }));
+    ASSERT_TRUE(Eventually([&] { return bank_.Status().held > kAccounts / 4; }));
+    EXPECT_LT(memory_.used(), internal::Backlog::kGuaranteedBytes * 5 / 4);
+    EXPECT_LT(bank_.Status().held, kAccounts);
+  }
+
+  daybook::internal::Allowance& memory_ = daybook::internal::Budget::OfProcess().backlog_bytes();
+  const std::size_t usual_limit_ = memory_.limit();
+  std::atomic<bool> is_down_ = true;
+  const std::unique_ptr<store::EventStore> events_ = store::NewMemoryEventStore();
+  const std::unique_ptr<store::KeyValue> models_ = store::NewMemoryKeyValue();
+  testing::FakeClock clock_{Timestamp::FromMillis(1'700'000'000'000)};
+  PatientBank bank_{*events_, *models_, clock_};
+};
+
+TEST_F(FullBacklogTest, FurtherCallsWaitOnDisk) {
+  const CallOptions options = {.time_limit = absl::InfiniteDuration(), .retry = RetryPolicy()};
+  bank_.processes().CarryOut("bureau", options, [this](const OutsideCall&, AnswerHandler done) {
+    if (is_down_) return done(absl::UnavailableError("down"));
+    done(OutsideAnswer{"google.protobuf.StringValue", ""});
+  });
+  ExpectAFullQueue();
+  bank_.Do("well", Open());
+  bank_.Do("well", Deposit(1));
+  EXPECT_TRUE(Eventually([&] { return BalanceOf(bank_, "well") == 1; }));
+  is_down_ = false;
+  EXPECT_TRUE(Eventually([&] {
+    bank_.processes().RetryAllNow("patient");
+    return bank_.Status().calls == 0 && memory_.used() == 0;
+  }));
+}
+
+TEST_F(FullBacklogTest, FurtherInputsWaitOnDisk) {
+  for (std::uint64_t i = 0; i < kAccounts; ++i) bank_.Do(absl::StrCat("ill", i), Deposit(1));
+  ExpectAFullQueue();
+  Patient::is_cured = true;
+  ASSERT_TRUE(Eventually([&] {
+    bank_.processes().RetryAllNow("patient");
+    return bank_.IsQuiet() && memory_.used() == 0;
+  }));
+  for (std::uint64_t i = 0; i < kAccounts; ++i) ASSERT_EQ(BalanceOf(bank_, absl::StrCat("ill", i)), 1);
 }
 
 }  // namespace

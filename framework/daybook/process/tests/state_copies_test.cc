@@ -13,6 +13,7 @@
 #include <variant>
 
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/runtime/tests/passing_store.h"
@@ -106,10 +107,10 @@ TEST(StateCopiesTest, OnlyDurableCopiesAreUsedAndMemoryIsBounded) {
   put(0);
   EXPECT_FALSE(StateCopies::Take(ops, stream(0), head)) << testing::DataFault("an uncommitted state was read");
   *is_durable = true;
-  constexpr std::size_t kFitting = StateCopies::kBytesMax / StateCopies::kStateBytesMax;
-  for (std::size_t number = 0; number <= kFitting; ++number) put(number);
+  const std::size_t fitting = daybook::internal::FitCache(StateCopies::kBytesMax) / StateCopies::kStateBytesMax;
+  for (std::size_t number = 0; number <= fitting; ++number) put(number);
   EXPECT_FALSE(StateCopies::Take(ops, stream(0), head));
-  EXPECT_TRUE(StateCopies::Take(ops, stream(kFitting), head));
+  EXPECT_TRUE(StateCopies::Take(ops, stream(fitting), head));
   EXPECT_TRUE(copies.Wants(StateCopies::kStateBytesMax));
   EXPECT_FALSE(copies.Wants(StateCopies::kStateBytesMax + 1));
 }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "daybook/base/internal/budget.h"
+
 namespace daybook::runtime::internal {
 namespace {
 
@@ -15,7 +17,7 @@ StateCopies::Scope::~Scope() { copies_in_scope = outer_; }
 
 void StateCopies::Put(const StreamId& stream, Copy copy) {
   const absl::MutexLock lock(&mu_);
-  if (bytes_ + copy.bytes > kBytesMax) {
+  if (bytes_ + copy.bytes > daybook::internal::FitCache(kBytesMax)) {
     copies_.clear();
     bytes_ = 0;
   }

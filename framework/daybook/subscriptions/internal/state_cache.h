@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/internal/service_parts.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::subscriptions::internal {
@@ -65,8 +66,8 @@ class StateCache {
   absl::Mutex mu_;
   std::uint64_t generation_ ABSL_GUARDED_BY(mu_) = 0;  // the value of *rewrites_ that the entries belong to
   std::map<Key, Entry> entries_ ABSL_GUARDED_BY(mu_);
-  Queue latest_ ABSL_GUARDED_BY(mu_) = {.bytes_max = 64 << 20};
-  Queue superseded_ ABSL_GUARDED_BY(mu_) = {.bytes_max = 16 << 20};
+  Queue latest_ ABSL_GUARDED_BY(mu_) = {.bytes_max = daybook::internal::FitCache(64 << 20)};
+  Queue superseded_ ABSL_GUARDED_BY(mu_) = {.bytes_max = daybook::internal::FitCache(16 << 20)};
 };
 
 }  // namespace daybook::subscriptions::internal

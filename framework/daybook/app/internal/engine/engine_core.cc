@@ -13,6 +13,7 @@
 #include "daybook/app/internal/startup/model_rebuilds.h"
 #include "daybook/app/internal/upgrade/late_checks.h"
 #include "daybook/base/check.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/process/internal/runner/process_progress.h"
@@ -62,6 +63,7 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   OpenAggregates(engine, parts, options);
   projection::ProjectorOptions projector;
   projector.clock = options.clock;
+  projector.fold_cache_bytes_max = daybook::internal::FitCache(projector.fold_cache_bytes_max);
   projector.on_shown = std::move(options.on_shown);
   models_ = backend_->NewRunner(std::move(projector));
   DAYBOOK_RETURN_IF_ERROR(AddPlannedModels(parts, engine));

@@ -109,7 +109,7 @@ absl::Status StoredLog::OpenLogs(Logs which, store::Durability durability, const
     log.path = absl::StrCat(opened_.directory.path, "/", folders_[i]);
     log.partition = PartitionId(i);
     log.outcome_retention = options.outcome_retention;
-    log.block_cache_bytes = daybook::internal::Budget::OfProcess().FitCache(log.block_cache_bytes) / folders_.size();
+    log.block_cache_bytes = daybook::internal::FitCache(log.block_cache_bytes) / folders_.size();
     log.stream_directory_bytes_max = options.stream_directory_bytes_max / folders_.size();
     log.durability = durability;
   }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "daybook/base/check.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/internal/trace_context.h"
 #include "daybook/base/log.h"
@@ -84,7 +85,7 @@ void OutboxLane::Finish() {
   StoreCursors();
 }
 
-bool OutboxLane::IsFull() const { return bytes_ >= kOpenBytesMax; }
+bool OutboxLane::IsFull() const { return bytes_ >= daybook::internal::FitCache(kOpenBytesMax); }
 
 void OutboxLane::TakeNews() {
   const Position end = log_.store().DurableWatermark();

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/erasing_types.h"
 #include "daybook/codec/envelope.h"
@@ -225,8 +226,8 @@ void OutboxReader::CountChange(Folded& folded, std::size_t event_bytes) {
     folded.bytes = folded.measured_bytes = kFoldedOverheadBytes + setup_.source.StateBytes(*folded.state);
   }
   state_bytes_ += folded.bytes;
-  while (state_bytes_ > kFoldedBytesMax / setup_.own.logs().size() && states_.size() > 1)
-    Forget(std::prev(states_.end()));
+  const std::size_t bytes_max = daybook::internal::FitCache(kFoldedBytesMax) / setup_.own.logs().size();
+  while (state_bytes_ > bytes_max && states_.size() > 1) Forget(std::prev(states_.end()));
 }
 
 void OutboxReader::Forget(States::iterator folded) {

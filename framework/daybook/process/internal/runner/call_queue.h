@@ -59,8 +59,12 @@ class CallQueue {
   std::vector<QueuedCall> Take(absl::Duration now, absl::FunctionRef<std::size_t(const std::string&)> room_of);
 
   std::size_t size() const { return entries_.size(); }
+  // Estimates the memory of the calls, as if each had failed.
+  std::size_t bytes() const { return size() * kCallBytes + value_bytes_; }
 
  private:
+  static constexpr std::size_t kCallBytes = 448;  // an entry, its backoff, and its record in HeldWork
+
   struct Entry {
     QueuedCall call;
     std::optional<absl::Duration> due;  // nullopt: it is in a lane

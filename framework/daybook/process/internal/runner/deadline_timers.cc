@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "daybook/base/internal/budget.h"
 #include "daybook/process/internal/todo.h"
 
 namespace daybook::process::internal {
@@ -20,7 +21,7 @@ absl::Duration TimeLeft(std::string_view key, const Clock& clock) {
 }  // namespace
 
 void DeadlineTimers::Add(std::string_view key) {
-  if (ends_.size() >= kTimersMax) return;
+  if (ends_.size() >= daybook::internal::FitCache(kTimersMax)) return;
   const absl::Duration left = TimeLeft(key, clock_);
   if (left > kTimedUpTo) return;
   const auto [timer, is_new] = ends_.emplace(key, clock_.Monotonic() + left + kTimerMargin);

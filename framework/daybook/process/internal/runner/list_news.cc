@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "daybook/base/internal/budget.h"
+
 namespace daybook::process::internal {
 
 namespace {
@@ -46,7 +48,7 @@ void ListNews::OnShown(const LogPlace& place) {
     RaiseTo(place, shown_);
     is_urgent = is_urgent || (is_ordered_ && shown_.size() > 1);
     bytes_ += bytes;
-    if (bytes_ > kNewsBytesMax) {
+    if (bytes_ > daybook::internal::FitCache(kNewsBytesMax)) {
       bytes_ = 0;
       news_.batches.clear();
       news_.missed = shown_;

@@ -21,14 +21,14 @@ namespace {
 
 constexpr absl::Duration kHandlerWait = absl::Seconds(10);  // a service may register its handlers late
 constexpr absl::Duration kWithheldPause = absl::Seconds(1);
-constexpr std::size_t kQueuedCallsMax = 1'000'000;  // to one name; further calls wait on disk
-constexpr std::size_t kCallsAtOnce = 1024;          // queued or started, before other work has its turn
+constexpr std::size_t kCallsAtOnce = 1024;  // queued or started, before other work has its turn
 
 }  // namespace
 
 void ProcessRunner::Impl::ForgetCalls(Kind& kind) {
   for (auto& [to, callee] : kind.callees) {
     for (QueuedCall& call : callee.queue.RemoveAll()) kind.held.Release(call.held);
+    callee.memory.GiveBack();
   }
 }
 
@@ -84,7 +84,9 @@ absl::Status ProcessRunner::Impl::NoHandlerError(const Kind& kind, const std::st
 
 void ProcessRunner::Impl::QueueCalls(Kind& kind, const std::string& to, Callee& callee) {
   const CallOptions how = desk.OptionsOf(to);
-  for (std::size_t rows = 0; callee.queue.size() < kQueuedCallsMax; ++rows) {
+  for (std::size_t rows = 0;; ++rows) {
+    callee.memory.Resize(callee.queue.bytes());
+    if (!CheckRoom(kind, callee.backlog, to)) return;
     if (rows == kCallsAtOnce) return waker->Wake();
     std::optional<TodoRow> row = kind.agenda->NextCall(to);
     if (!row) return;
@@ -97,9 +99,6 @@ void ProcessRunner::Impl::QueueCalls(Kind& kind, const std::string& to, Callee& 
     const bool is_backlog = own.MayBeDone(internal::ReadPlace(row->key));
     callee.queue.Add(std::move(call), is_backlog ? CallQueue::Lane::kRetries : CallQueue::Lane::kNew);
   }
-  if (std::exchange(callee.has_overflowed, true)) return;
-  Log(LogLevel::kError, "a million calls to one name are pending, so further calls wait until some have ended",
-      {{"process", kind.category}, {"to", to}});
 }
 
 void ProcessRunner::Impl::BeginCall(Kind& kind, const std::string& to, QueuedCall call) {

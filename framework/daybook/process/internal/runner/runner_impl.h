@@ -15,6 +15,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/process/internal/outbox/outbox_lane.h"
 #include "daybook/process/internal/runner/agenda.h"
+#include "daybook/process/internal/runner/backlog.h"
 #include "daybook/process/internal/runner/call_desk.h"
 #include "daybook/process/internal/runner/call_queue.h"
 #include "daybook/process/internal/runner/clock_watch.h"
@@ -38,6 +39,11 @@ struct ProcessRunner::Impl {
   static constexpr std::size_t kSidesWithTurns = 2;  // calls have queues instead
 
   struct Turn {
+    explicit Turn(internal::Backlog& backlog) : memory(backlog.NewLease()) {}
+    // Call it when rows have been added or removed.
+    void Recount();
+
+    daybook::internal::Lease memory;
     TodoRow row;                 // what is being done, or will be tried again
     std::list<TodoRow> waiting;  // behind it
     internal::HeldWork::Handle held;
@@ -49,10 +55,11 @@ struct ProcessRunner::Impl {
 
   // The calls to one name.
   struct Callee {
+    internal::Backlog backlog;
+    daybook::internal::Lease memory = backlog.NewLease();  // of the queue
     internal::CallQueue queue;
     absl::Duration unhandled_since = absl::InfiniteDuration();  // when a call first found no handler
     bool is_unhandled = false;                                  // that was long ago, so its calls fail
-    bool has_overflowed = false;
   };
   // A call that is in flight, or whose response is being stored.
   struct BusyCall {
@@ -85,6 +92,7 @@ struct ProcessRunner::Impl {
     // The runner's thread only.
     std::vector<std::unique_ptr<internal::OutboxLane>> lanes;  // by log; null where another instance leads
     int begun = 0;                                             // as the agenda
+    std::array<internal::Backlog, kSidesWithTurns> backlogs;   // of the turns
     std::array<Turns, kSidesWithTurns> turns;
     std::multimap<absl::Duration, std::pair<Side, std::string>> retries;
     std::map<std::string, Callee, std::less<>> callees;
@@ -125,6 +133,8 @@ struct ProcessRunner::Impl {
   // Gives what `next` has to its turns, as long as there is room.
   template <class Next>
   void OfferAll(Kind& kind, Side side, Next next);
+  // Logs an error if the queue is full. Its name is "inputs", "commands", or the name that is called.
+  static bool CheckRoom(Kind& kind, const internal::Backlog& backlog, std::string_view queue);
   void Offer(Kind& kind, Side side, std::string name, TodoRow row);
   void Retry(Kind& kind);
   // Behind the deadlines that wait, and before everything else.

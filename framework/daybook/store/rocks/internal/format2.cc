@@ -1,4 +1,6 @@
 // The conversion of format 1, and the index in memory, whose rows are ingested later.
+#include <rocksdb/write_buffer_manager.h>
+
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -78,7 +80,8 @@ absl::Status RocksEventStore::StartMemoryIndex() {
     if (status.ok()) ingested->store(finished.end().number, std::memory_order_release);
     return status;
   };
-  ingester_ = std::make_unique<Ingester>(*memory_, poison_, limits_, ingest);
+  const std::size_t memtable_bytes = opened_.db->GetDBOptions().write_buffer_manager->buffer_size();
+  ingester_ = std::make_unique<Ingester>(*memory_, poison_, limits_.Within(memtable_bytes), ingest);
   return absl::OkStatus();
 }
 

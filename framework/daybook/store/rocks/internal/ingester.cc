@@ -1,10 +1,17 @@
 #include "daybook/store/rocks/internal/ingester.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "daybook/base/internal/wait.h"
 
 namespace daybook::store::internal {
+
+// A row takes about 256 bytes. So the index takes a quarter of the share, or all of it when the writers wait.
+RunLimits RunLimits::Within(std::size_t memtable_bytes) const {
+  const std::size_t rows = memtable_bytes / 256;
+  return {.sealed_at = std::min(sealed_at, rows / 4), .writers_wait = std::min(writers_wait, rows)};
+}
 
 Ingester::Ingester(MemoryIndex& index, Poison& poison, const RunLimits& limits, Ingest ingest)
     : index_(index),

@@ -18,6 +18,9 @@ namespace daybook::store::internal {
 struct RunLimits {
   std::size_t sealed_at = 64 * 1024;      // a run of this size goes to files
   std::size_t writers_wait = 256 * 1024;  // unless it has to wait for the one before; at this size, writers wait, too
+
+  // Returns lower limits if the store's share of memory is small.
+  RunLimits Within(std::size_t memtable_bytes) const;
 };
 
 // Moves the memory index into RocksDB's files, run by run, on a thread of its own. The first error poisons the store;

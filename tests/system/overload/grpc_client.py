@@ -20,7 +20,10 @@ def field(number: int, text: str) -> bytes:
 
 
 def header(name: str, value: str) -> bytes:
-    return bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode()
+    """The value may have up to 16 KiB."""
+    high, low = divmod(len(value) - 127, 128)
+    length = [len(value)] if high < 0 else [127, low | 128, high]
+    return bytes([0, len(name)]) + name.lower().encode() + bytes(length) + value.encode()
 
 
 COMMON_HEADERS = b"".join(header(*one) for one in (
@@ -58,7 +61,8 @@ class Connection(asyncio.Protocol):
         for stream in list(self.calls):
             self._end(stream, succeeded=False)
 
-    def call(self, path: str, message: bytes, key: str = "") -> asyncio.Future[bool]:
+    def call(self, path: str, message: bytes, key: str = "",
+             metadata: dict[str, str] | None = None) -> asyncio.Future[bool]:
         result: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
         if not self.is_open:
             result.set_result(False)
@@ -68,6 +72,8 @@ class Connection(asyncio.Protocol):
         headers = COMMON_HEADERS + header(":path", path) + GRPC_HEADERS
         if key:
             headers += header("idempotency-key", key)
+        if metadata:
+            headers += b"".join(header(*one) for one in metadata.items())
         if not self.unsent:
             asyncio.get_running_loop().call_soon(self._send)
         self.unsent.append(frame(HEADERS, END_HEADERS, self.stream, headers)

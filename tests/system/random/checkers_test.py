@@ -4,7 +4,7 @@ import dataclasses
 import unittest
 from unittest import mock
 
-from tests.system.random import plan, plan_file, report, restores, safety
+from tests.system.random import labels, plan, plan_file, report, restores, safety
 from tests.system.random.history import Call, History, Read, Write
 from tests.system.random.shrink import shrink
 
@@ -84,6 +84,36 @@ class SafetyTest(unittest.TestCase):
         self.history.hidden_since["mk0123456789ab"] = 5
         self.assertFalse(self.history.erased_in(b'"mk0123456789ab"', 4))
         self.assertTrue(self.history.erased_in(b'"mk0123456789ab"', 6))
+
+
+class LabelsTest(unittest.TestCase):
+    def setUp(self):
+        self.history = History()
+        for number, (folder, name, weight) in enumerate((("a", "b/c", 3), ("a", "b/c", 2), ("a/b", "c", 3),
+                                                         ("a", "b", 0)), 1):
+            body = {"effects": {"label": {"folder": folder, "name": name, "weight": weight}}}
+            self.history.writes.append(Write(str(number), "ann", "post", "a.ann", body, number, number, "acknowledged"))
+
+    def test_rows(self):
+        for folder, kind, entries, expected in (
+                ("a", "odd", "1", []), ("a/b", "odd", "1", ["foreign_row"]), ("a", "even", "1", ["wrong_row_type"]),
+                ("a", "even", "1 3", ["shared_row"]), ("a", "even", "1 1", ["wrong_row"]),
+                ("a", "even", "1 2", ["stale_row"])):
+            row = {"folder": "a", "name": "b/c", "entries": entries.split()}
+            findings = labels.check_rows(self.history, folder, kind, [row], range(3, 5))
+            self.assertEqual([symptom for _, symptom, _ in findings], expected)
+
+    def test_a_tag_finds_the_last_event_that_the_running_release_counts(self):
+        def is_right(*found):
+            events = [{"source": "/bank/0", "data": write.body | {"entry": write.entry, "previous": previous}}
+                      for write, previous in zip(self.history.writes, ("", "1", "", *found), strict=True)]
+            return not any(labels.check_tags(self.history, events))
+
+        self.assertEqual([is_right(found) for found in ("", "1", "2")], [False, False, True])
+        self.history.weights.append((3.2, None))
+        self.assertEqual([is_right(found) for found in ("1", "2")], [True, True])
+        self.history.weights.append((3.5, range(3, 5)))
+        self.assertEqual([is_right(found) for found in ("", "1", "2")], [False, True, False])
 
 
 class RestoresTest(unittest.TestCase):

@@ -36,15 +36,16 @@ class Client:
         self.models = ["view", *["book"] * has("projection"), *["table"] * has("postgres")]
         self._numbers = itertools.count(1)
 
+    def rights_of(self, caller: str) -> dict[str, str]:
+        if self.deployment.plan.has("tokens"):
+            return {"Authorization": f"Bearer {self.deployment.servers.tokens[caller]}"}
+        return {"x-caller-identity": caller, "x-roles": caller, "x-read": CLIENTS[caller], "x-write": CLIENTS[caller]}
+
     def request(self, node: Node | None, caller: str, line: str, body: Any = None,
                 headers: dict[str, str] | None = None) -> web.Answer:
         if node is None:
             return web.Answer(0, silence="no process passes the probe")
-        if self.deployment.plan.has("tokens"):
-            rights = {"Authorization": f"Bearer {self.deployment.servers.tokens[caller]}"}
-        else:
-            rights = {"x-caller-identity": caller, "x-roles": caller, "x-read": CLIENTS[caller],
-                      "x-write": CLIENTS[caller]}
+        rights = self.rights_of(caller)
         method, path = line.split()
         start = time.monotonic()
         patience = 5 * SESSION_S if path.startswith("/events") else SESSION_S  # a page can have the whole log

@@ -12,7 +12,8 @@ from collections.abc import Iterator
 from stack import web
 from stack.base import HOST
 from tests.system.random.follower import Follower
-from tests.system.random.history import History
+from tests.system.random.history import FIRST_WEIGHTS, History
+from tests.system.random.labels import WEIGHTS
 from tests.system.random.node import TOOL, Node
 from tests.system.random.partner import Partner
 from tests.system.random.plan import Plan
@@ -86,6 +87,11 @@ class Deployment(contextlib.ExitStack):
     def balance(self) -> Node | None:
         return next(iter(self.ready_nodes()), None)
 
+    def weights(self) -> range:
+        """Those of the labels that the installed release counts."""
+        release = self.instances[0].environment["RANDOM_FEATURES"].rpartition(" ")[2]
+        return WEIGHTS.get(release, FIRST_WEIGHTS)
+
     def peer_ports(self, node: Node) -> list[int]:
         return [node.ports["cluster"], node.ports["writes"]]
 
@@ -149,6 +155,7 @@ class Deployment(contextlib.ExitStack):
         node = Node(self.folder / name, self._ports, self.report)
         node.environment = {"RANDOM_FEATURES": " ".join(self.plan.features), "RANDOM_SEEDED_BUG": self.plan.seeded_bug,
                             "RANDOM_BROKEN": f"{self.folder}/broken-"}
+        node.has_few_files = self.plan.has("few_files")
         self.callback(node.close)
         return node
 

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from tests.system.postgres.wallets import kill_postgres
 from tests.system.random.client import Client
 from tests.system.random.deployment import EVENTS
+from tests.system.random.hoarding import hoarded
 from tests.system.random.machine import Disk
 from tests.system.random.node import Node
 from tests.system.random.report import SESSION_S
@@ -30,6 +31,7 @@ class Faults(contextlib.ExitStack):
         super().__init__()
         self.sick: set[Node] = set()  # no work may depend on these
         self.killed: set[Node] = set()
+        self.hoarded: set[Node] = set()  # these may refuse subscriptions, but must do all other work
         self.lacking: dict[str, set[Node]] = {"peers": set(), "kafka": set(), "postgres": set(), "partner": set()}
         self._client = client
         self._deployment = client.deployment
@@ -47,6 +49,9 @@ class Faults(contextlib.ExitStack):
             for link in ("peers", "kafka", "postgres"):
                 if self._deployment.plan.has(link) and name in (f"cut_{link}", "cut_everything"):
                     self._cut(node, link)
+        elif name == "hoarded_connections":
+            self.hoarded.add(node)
+            self.enter_context(hoarded(self._client, node))
         elif is_local:
             self.sick.add(node)
             self._break_process(node, name)

@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import functools
+import itertools
 import json
 import math
 import re
@@ -12,10 +13,11 @@ import time
 from typing import Any
 
 from stack.base import Problem
-from tests.system.random import safety
+from tests.system.random import labels, safety
 from tests.system.random.client import ROUTES, Client
 from tests.system.random.deployment import EVENTS, tool_problem
 from tests.system.random.history import CLIENTS, Log, log_of
+from tests.system.random.label_reader import LabelReader
 from tests.system.random.liveness import Liveness
 from tests.system.random.node import TOOL, Node
 from tests.system.random.report import RECOVERY_S
@@ -34,8 +36,34 @@ def check_so_far(liveness: Liveness) -> None:
     client = liveness.client
     history = dataclasses.replace(client.history, reads=list(client.history.reads))
     liveness.settle()  # every replica now has what those reads have shown
-    for finding in safety.check(history, log_of(client.events(client.deployment.instances[0]))):
+    events = client.events(client.deployment.instances[0])
+    for finding in safety.check(history, log_of(events)):
         client.report.violate(*finding)
+    check_labels(client, events)
+
+
+def check_labels(client: Client, events: list[Any]) -> None:
+    """The tags, rows and table of labels equal a fold by the installed release. The workload must be stopped."""
+    def table() -> str:
+        try:
+            found = deployment.servers.postgres.sql("TABLE bank_mailing_v1.labelled", DATABASE).split()
+        except Problem as problem:
+            return str(problem)
+        wanted = [write.entry for write in counted]
+        return difference("the table", {"all labels": sorted(found)}, {"all labels": sorted(wanted)})
+
+    deployment, report = client.deployment, client.report
+    if not deployment.plan.has("labels"):
+        return
+    for finding in labels.check_tags(client.history, events):
+        report.violate(*finding)
+    counted = labels.counted(client.history, log_of(events), deployment.weights())
+    rows = labels.fold(counted)
+    for node, folder in itertools.product(deployment.nodes, labels.READABLE):
+        reader = LabelReader(client, node, folder)
+        report.require(2, "labels_differ", functools.partial(reader.difference, rows[folder]))
+    if deployment.plan.has("postgres"):
+        report.require(2, "label_table_differs", table)
 
 
 def stuck_sagas(node: Node) -> list[str]:
@@ -136,6 +164,7 @@ def check_convergence(workload: Workload, events: list[Any]) -> None:
         for caller in CLIENTS:
             require(functools.partial(total_difference, client, log, node, caller))
     require(subscriber)
+    check_labels(client, events)
     if deployment.plan.has("topics"):
         require(topic)
     if deployment.plan.has("postgres"):
@@ -159,6 +188,12 @@ def check_sweep(client: Client) -> None:
         rows = deployment.servers.postgres.sql(f"SET bytea_output = escape; SELECT * FROM {table}", DATABASE)
         if erased := history.erased_in(rows.encode(), math.inf):
             report.violate(4, "erased_in_table", f"{table} has the addresses of {erased}")
+
+
+def check_file_limit(client: Client) -> None:
+    for node in client.deployment.nodes:
+        if found := re.search(r".*Too many open files.*", node.log.read_text("utf-8", "replace")):
+            client.report.violate(6, "files_exhausted", f"{node} says: {found[0]}")
 
 
 def check_files(client: Client) -> None:

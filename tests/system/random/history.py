@@ -10,6 +10,7 @@ OWNERS = ("ann", "bob", "cy")
 MARKER = re.compile(rb"mk[0-9a-f]{12}")  # each wallet's personal value
 FOREIGN = "foreign"  # the entry of every write to another installation
 OUTCOME = ("id", "status", "resource", "version", "error")  # the members of a response that a retry must repeat
+FIRST_WEIGHTS = range(2, 5)  # of the labels that the first release counts
 
 Log = dict[str, list[str]]  # each wallet's entries
 
@@ -98,6 +99,12 @@ class History:
     lost_calls: set[Call] = dataclasses.field(default_factory=set)  # the restored log may not know of them
     markers: dict[str, str] = dataclasses.field(default_factory=dict)  # by wallet
     hidden_since: dict[str, float] = dataclasses.field(default_factory=dict)  # by marker: every process had its erasure
+    # The weights that all processes count, each with the time since when. They are None while a release takes effect.
+    weights: list[tuple[float, range | None]] = dataclasses.field(default_factory=lambda: [(-math.inf, FIRST_WEIGHTS)])
+
+    def weights_during(self, start: float, end: float) -> range | None:
+        since, weights = next(change for change in reversed(self.weights) if change[0] <= end)
+        return weights if since <= start else None
 
     def may_use(self, caller: str, wallet: str) -> bool:
         owner = owner_of(wallet)

@@ -9,8 +9,9 @@ from collections.abc import Callable, Iterable
 from tests.system.random.client import Client
 from tests.system.random.faults import Faults
 from tests.system.random.history import Write
+from tests.system.random.hoarding import unfollowed
 from tests.system.random.node import Node
-from tests.system.random.report import DETECTION_S, PROGRESS_S, Abort, Problem
+from tests.system.random.report import DETECTION_S, PROGRESS_S, SESSION_S, Abort, Problem
 from tests.system.random.safety import effects_of
 from tests.system.random.servers import DATABASE
 from tests.system.random.workload import GROUPS
@@ -51,6 +52,8 @@ class Liveness:
                     require(functools.partial(client.unseen, node, route, write))
         if self.has("topic_listener"):
             require(functools.partial(self._unechoed, client.execute("post", CANARIES[0], effects={"echo": True})))
+        for node in self.deployment.instances if "hoarded_connections" in self.report.tags else ():
+            require(functools.partial(unfollowed, client, node))
         for erasure in erasures:
             client.history.hidden_since.setdefault(client.history.markers[erasure.wallet], time.monotonic())
         if self.has("replicated"):
@@ -77,6 +80,8 @@ class Liveness:
     def check_progress(self, faults: Faults) -> None:
         """Rule 6: work that needs nothing broken continues."""
         self._written = []
+        for node in faults.hoarded - faults.sick:
+            self._check_probes(node)
         away = faults.sick | (faults.lacking["peers"] if self.has("replicated") else set())
         if any(set(holders) <= away | faults.lacking["kafka"] for holders in self._holders.values()):
             self.report.tags.add("partition_without_leader")
@@ -97,6 +102,16 @@ class Liveness:
                   "silent_stall": self._silent_stall, "ready_but_useless": self._ready_but_useless}
         together(functools.partial(self.report.expect, 7, symptom, functools.partial(check, node), DETECTION_S)
                  for node in self.deployment.nodes for symptom, check in checks.items())
+
+    def _check_probes(self, node: Node) -> None:
+        """An orchestrator tolerates one lost probe, but restarts a process after a few."""
+        def silent() -> str:
+            live, ready = node.admin("/livez"), node.admin("/readyz")
+            return "" if live.status == 200 and ready.status else f"the probes of {node} get {live}, and {ready}"
+
+        for _ in range(10):
+            if not self.report.expect(6, "probe_fails", silent, SESSION_S):
+                return
 
     def _unechoed(self, write: Write) -> str:
         self.deployment.resume_listener()
@@ -126,7 +141,7 @@ class Liveness:
         effects = {"call": True, "timer_ms": 1} if self.has("outbox") else {}
         lacks_source = "partition_without_leader" in self.report.tags or (
             self.has("topic_listener") and not self.has("replicated") and lacking["kafka"])
-        if self.has("listener") and not lacks_source:
+        if self.has("listener") and not lacks_source and (self.has("topic_listener") or not faults.hoarded):
             effects["echo"] = True
         write = client.new_write("staff", "post", wallet, effects=effects)
         self.report.expect(6, "writes_stop", self._anywhere(functools.partial(client.unsent, write)), PROGRESS_S)

@@ -23,6 +23,7 @@ PROGRAM = pathlib.Path(os.environ["RANDOM_PROGRAM"])  # the other programs are b
 PROBE = "/readyz?exclude=follows"  # as in the Helm chart
 TOOL = PROGRAM.with_name("daybook")
 DAMAGE = b"a damaged sector"
+FEW_FILES = 1024  # the default limit of many systems
 
 
 @functools.cache
@@ -46,6 +47,7 @@ class Node(Supervised):
         self.flags: dict[str, object] = {f"{edge}_address": self.address(edge) for edge in ("http", "grpc", "admin")}
         self.machine = Machine(data_dir.with_suffix(".machine"))
         self.environment: dict[str, str] = {}
+        self.has_few_files = False
 
     def address(self, edge: str) -> str:
         return f"{HOST}:{self.ports[edge]}"
@@ -125,8 +127,9 @@ class Node(Supervised):
         settings = [f"--{name}={value}" for name, value in flags.items() if value is not None]
         machine = {"LD_PRELOAD": "./librandom_machine.so", "RANDOM_MACHINE": str(self.machine.file),
                    "RANDOM_DISK": f"{self.data_dir}/"}
+        limit = ["prlimit", f"--nofile={FEW_FILES}"] * self.has_few_files
         with log.open("ab") as output:
-            return subprocess.Popen([self.program, f"--data_dir={self.data_dir}", *settings], stdout=output,
+            return subprocess.Popen([*limit, self.program, f"--data_dir={self.data_dir}", *settings], stdout=output,
                                     stderr=output, cwd=PROGRAM.parent, env=os.environ | machine | self.environment)
 
     def _probe(self) -> None:

@@ -17,7 +17,7 @@ FEATURES = {
     "retention": "replicated", "query_service": "replicated", "quick_moves": "copies", "four_instances": "copies",
     "zones": "copies", "protect": "rules", "pinned": "partitions", "continuous_backup": "single",
     "timed_erasure": "outbox", "topic_listener": "listener_and_topics", "short_fetch_queue": "kafka",
-    "peer_secret": "peers", "second_register": "erasure", "small_batches": "topics",
+    "peer_secret": "peers", "second_register": "erasure", "small_batches": "topics", "labels": "", "few_files": "",
 }
 FEATURE_SHARES = {"topics": 0.25, "stored_timers": 0.15, "query_service": 0.25, "four_instances": 0.3,
                   "heavy_load": 0.2, "frequent_sweeps": 0.35, "zones": 0.3, "pinned": 0.4,
@@ -30,9 +30,11 @@ FAULTS = {
     "partner_down": "calls", "partner_hangs": "calls", "partner_refuses": "calls",
     "projection_throws": "projection", "outbox_throws": "outbox", "unstorable_row": "postgres",
     "kill_follower": "continuous_backup", "crash_loop_follower": "continuous_backup",
-    "freeze_follower": "continuous_backup", "kafka_refuses": "topics",
+    "freeze_follower": "continuous_backup", "kafka_refuses": "topics", "hoarded_connections": "few_files",
 }
-RELEASES = {"new_fold": "", "forgotten_fold": "", "new_placement": "partitions", "new_command_name": "outbox"}
+# These change which labels On, TagsOf and a statement count, without a new name or version.
+FILTERS = dict.fromkeys(("wider_filter",), "labels")
+RELEASES = FILTERS | {"new_fold": "", "forgotten_fold": "", "new_placement": "partitions", "new_command_name": "outbox"}
 # A part of a data directory is rolled back, deleted, or taken from another installation. "folders" means the log and
 # the read models, and "volume" includes the files beside them.
 WRONG_FILES = {
@@ -125,7 +127,7 @@ class Plan:
 
 def weight(name: str, needed: str) -> float:
     """Costly deployments prefer what only they can test. The many mistakes must not crowd out the other actions."""
-    is_preferred = needed in ("replicated", "copies", "repairs", "single_publisher") or name == "kill"
+    is_preferred = needed in ("replicated", "copies", "repairs", "single_publisher", "few_files") or name == "kill"
     is_preferred = is_preferred or name in REPOSITORY_RESTORES | REPOSITORY_MISHAPS
     return (3 if is_preferred else 1) * (0.3 if name in MISTAKES else 1)
 

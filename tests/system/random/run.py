@@ -19,6 +19,7 @@ from tests.system.random.continuous_backup import ContinuousBackup
 from tests.system.random.deployment import Deployment
 from tests.system.random.faults import WRITING, Faults
 from tests.system.random.history import log_of
+from tests.system.random.label_rounds import LabelRounds
 from tests.system.random.liveness import CANARIES, Liveness
 from tests.system.random.plan import FAULTS, RELEASES, REPOSITORY_RESTORES, Plan, Round
 from tests.system.random.report import SESSION_S, Abort, Report, Violation, clock_time
@@ -63,6 +64,7 @@ class Run:
         self.backups = Backups(Branches(self.liveness, self.workload))
         self.continuous = ContinuousBackup(self.backups)
         self.operator = Operator(self.liveness, self.backups, self.continuous)
+        self.labels = LabelRounds(self.workload) if self.plan.has("labels") else None
         self.rounds_begun = 0
         self.is_complete = False
 
@@ -78,7 +80,11 @@ class Run:
             self.rounds_begun += 1
             if self.plan.has("stored_timers") and step is (releases or self.plan.rounds)[0]:
                 self._store_timers()
+            if self.labels:
+                self.labels.before(step)
             self._play(step)
+            if self.labels:
+                self.labels.after()
         self.workload.await_burst(1 if self.plan.rounds else 10)
         self.workload.stop()
         self.liveness.settle()
@@ -95,6 +101,7 @@ class Run:
             final.check_sweep(self.client)
         if not self.plan.has("replicated"):
             final.check_files(self.client)
+        final.check_file_limit(self.client)
         self.is_complete = True
 
     def _begin(self) -> None:
@@ -108,6 +115,8 @@ class Run:
         assert len(set(self.liveness.partition_of.values())) == self.deployment.partitions, self.liveness.partition_of
         if self.plan.has("continuous_backup"):
             self.continuous.start()
+        if self.labels:
+            self.labels.begin()
         self.workload.start()
         if "restore_database" in self.plan.names():
             self.backups.dump_database()

@@ -9,8 +9,10 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
+from tests.system.random import labels
 from tests.system.random.client import Client
 from tests.system.random.history import CLIENTS, OWNERS, Write
+from tests.system.random.label_reader import LabelReader
 from tests.system.random.node import Node
 
 GROUPS = ("a", "d", "c", "f")  # one in each of four partitions
@@ -96,9 +98,11 @@ class Workload:
 
     def _new_post(self, caller: str, rng: random.Random) -> Write:
         has, wallet = self.deployment.plan.has, self._wallet(caller, rng)
-        effects = {name: value for name, feature, value in (
+        effects: dict[str, Any] = {name: value for name, feature, value in (
             ("call", "outbox", True), ("timer_ms", "outbox", rng.randint(1, 2000)), ("echo", "listener", True))
             if has(feature) and rng.random() < 0.25}
+        if has("labels") and wallet in LASTING and rng.random() < 0.6:
+            effects["label"] = labels.draw(rng, has("postgres"))
         body: dict[str, Any] = {"effects": effects} | ({"reject": True} if rng.random() < 0.1 else {})
         other = f"{wallet.split('.')[0]}.{rng.choice(OWNERS)}"
         if has("atomic") and other != wallet and rng.random() < 0.5:
@@ -107,11 +111,14 @@ class Workload:
 
     def _post(self, caller: str, node: Node, rng: random.Random) -> None:
         response = self.client.send(write := self._new_post(caller, rng), node)
+        label = write.effect("label")
         if response.status == 202 and rng.random() < 0.2:
             self.client.look_up(write, response.headers["Operation-Location"], node, rng.choice(OWNERS))
         if write.result == "acknowledged" and rng.random() < 0.4:
             wallet, _ = rng.choice(write.parts())
             self.client.read(rng.choice(self.deployment.nodes), rng.choice(self.client.models), wallet, write)
+        elif write.result == "acknowledged" and label and label["folder"] in labels.READABLE:
+            LabelReader(self.client, rng.choice(self.deployment.nodes), label["folder"]).check_after(write)
 
     def _post_batch(self, caller: str, node: Node, rng: random.Random) -> None:
         writes = [self._new_post(caller, rng) for _ in range(3)]

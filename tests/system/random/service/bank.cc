@@ -23,6 +23,7 @@
 #include "daybook/topics/cluster.h"
 #include "daybook/topics/kafka.h"
 #include "daybook/topics/listen.h"
+#include "tests/system/random/service/labels.h"
 #include "tests/system/random/service/wallet.h"
 
 DAYBOOK_PARTNER(Partner, partner);
@@ -88,6 +89,7 @@ struct Mailing {
   static constexpr std::string_view kName = "mailing.v1";
   static constexpr std::string_view kSchema = R"(
       CREATE TABLE address (email text);
+      CREATE TABLE labelled (entry text);
       CREATE TABLE posted (entry text, transaction_id xid8 DEFAULT pg_current_xact_id());
       CREATE TABLE total AS SELECT 0 AS posts)";
 
@@ -97,6 +99,7 @@ struct Mailing {
   static void On(const Recorded<v1::Posted>& posted, Sql& sql) {
     sql.Execute("UPDATE total SET posts = posts + 1");
     sql.Execute("INSERT INTO posted VALUES ($1)", posted.event.entry());
+    if (Counts(posted.event)) sql.Execute("INSERT INTO labelled VALUES ($1)", posted.event.entry());
   }
   static void On(const Recorded<v1::Unsubscribed>& unsubscribed, Sql& sql) {
     sql.Execute("DELETE FROM address WHERE email = $1", unsubscribed.event.email());
@@ -175,6 +178,20 @@ void Restrict(daybook::App& route) {
 }
 
 template <class W>
+void AddLabels(daybook::App& app) {
+  const auto share = [](daybook::App& route) {
+    route.Shared();
+    if (Has("rules")) route.Needs("staff");
+  };
+  app.Project<Labels, W>();
+  share(app.View<Labels, v1::OddRow>("/odd/{folder}/{name}"));
+  share(app.View<Labels, v1::EvenRow>("/even/{folder}/{name}"));
+  share(app.List<Labels, v1::OddRow>("/odd/{folder}").SortedBy("name").WithTotal());
+  share(app.List<Labels, v1::EvenRow>("/even/{folder}").SortedBy("name").WithTotal());
+  share(app.Query<Labels, v1::FolderRequest, v1::Folder>("/folders", &ReadFolder));
+}
+
+template <class W>
 void AddReads(daybook::App& app) {
   app.Project<Wallets<W>, W>();
   Restrict(app.View<Wallets<W>, v1::WalletState>("/wallets/{id}"));
@@ -186,6 +203,7 @@ void AddReads(daybook::App& app) {
     Restrict(app.View<Books<W>, v1::WalletState>("/books/{id}"));
     if (W::kFoldVersion > 1) app.Replaced("books.v1");
   }
+  if (Has("labels")) AddLabels<W>(app);
   if (Has("postgres")) {
     const auto database = daybook::postgres::Database::FromSettings();
     app.ProjectTo<Tables<W>, W>(database);

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "bank/v1/bank.pb.h"
 #include "daybook/core/aggregate.h"
@@ -28,6 +29,16 @@ inline bool ForgetsVersion() {
   static const bool forgets = Has("forgotten_fold");
   return forgets;
 }
+
+// The filter of labels in On, TagsOf and a statement. Three releases change it without a new name or version.
+inline bool Counts(const v1::Posted& event) {
+  static const std::uint32_t weight_min = Has("wider_filter") ? 1 : Has("narrower_filter") ? 3 : 2;
+  static const std::uint32_t weight_max = Has("rare_filter") ? 3 : 4;
+  const std::uint32_t weight = event.effects().label().weight();
+  return weight_min <= weight && weight <= weight_max;
+}
+
+inline std::string FolderTag(const v1::Effects& effects) { return "folder:" + effects.label().folder(); }
 
 // Returns the number to which a wallet's group is pinned, if it is. It exceeds the number of partitions.
 inline std::optional<std::uint32_t> PinOf(std::string_view key) {
@@ -60,6 +71,11 @@ struct Wallet {
     if (const auto pin = PinOf(key)) return daybook::InPartition(daybook::PartitionId(*pin));
     static const bool is_changed = Has("new_placement");
     return std::string(key.substr(0, key.find('.'))) + (is_changed ? "-moved" : "");
+  }
+
+  static std::vector<std::string> TagsOf(const v1::Posted& event) {
+    if (!Counts(event)) return {};
+    return {FolderTag(event.effects())};
   }
 
   template <class E>
@@ -109,6 +125,10 @@ struct Wallet {
     if (command.reject()) return daybook::Reject{daybook::Code::kFailedPrecondition, "AS_REQUESTED"};
     auto event = WithEntry<v1::Posted>(command.entry());
     *event.mutable_effects() = command.effects();
+    if (command.effects().has_label()) {
+      const std::optional<daybook::TaggedEvent> last = context.LastTagged(FolderTag(command.effects()));
+      if (last) event.set_previous(last->As<v1::Posted>().value_or(WithEntry<v1::Posted>(last->type)).entry());
+    }
     return daybook::Emit(event);
   }
   static Decision Decide(const State&, const Timer& command, const daybook::Context&) {

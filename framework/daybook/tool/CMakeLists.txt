@@ -39,7 +39,7 @@ add_library(daybook_tool_parts STATIC
   repository/restore_plan.cc repository/restore_plan.h repository/scratch_folder.cc repository/scratch_folder.h
   repository/segment.cc repository/segment.h repository/stored_register.cc repository/stored_register.h
   repository/upload.cc repository/upload.h repository/forks.cc repository/forks.h repository/recorded_times.cc
-  repository/recorded_times.h
+  repository/recorded_times.h conflicts.cc conflicts.h folder_conflicts.cc folder_conflicts.h log_ends.cc log_ends.h
   sagas_command.cc sagas_command.h terminal_text.cc terminal_text.h
   prune_missing_command.cc prune_missing_command.h state_command.cc state_command.h stored_models.cc stored_models.h
   subcommand.cc subcommand.h template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)

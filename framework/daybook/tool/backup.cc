@@ -15,6 +15,7 @@
 #include "daybook/tool/backup_history.h"
 #include "daybook/tool/backup_source.h"
 #include "daybook/tool/files.h"
+#include "daybook/tool/folder_conflicts.h"
 #include "daybook/tool/progress.h"
 #include "daybook/tool/restore_folder.h"
 #include "daybook/tool/restored_register.h"
@@ -141,7 +142,7 @@ absl::Status WriteBackup(const DataSource& source, const FoundBackup* last, Back
 }  // namespace
 
 absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, const fs::path& to,
-                                  std::optional<std::uint64_t> keep, IfInconsistent if_inconsistent) {
+                                  const BackupOptions& options) {
   DAYBOOK_RETURN_IF_ERROR(CheckIsWholeService(source.stores(), name));
   const fs::path folder = fs::weakly_canonical(fs::absolute(to));
   DAYBOOK_RETURN_IF_ERROR(CheckIsOutside(source, to));
@@ -167,15 +168,18 @@ absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, c
   }
 
   const std::vector<FoundBackup> earlier = BackupsIn(folder);
-  DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(next, kind, earlier));
-  DAYBOOK_RETURN_IF_ERROR(CheckIsConsistent(next, if_inconsistent, "It was not stored."));
+  next.list.ordered_at = OrderedAt(source.taken_at(), earlier);
   absl::StatusOr<EarlierBackups> split = SplitByHistory(next, earlier);
   if (absl::IsDataLoss(split.status())) return SourceIsDamaged(split.status().message());
   DAYBOOK_RETURN_IF_ERROR(split.status());
+  DAYBOOK_ASSIGN_OR_RETURN(const Ruling ruling, AdmitToFolder(next, kind, folder, *split, options.supersede));
+  DAYBOOK_RETURN_IF_ERROR(CheckIsConsistent(next, options.if_inconsistent, "It was not stored."));
+  made.warning = ruling.warning;
   made.backup = {folder / FolderOf(source.taken_at()), std::move(next.list)};
-  made.backup.list.ordered_at = OrderedAt(source.taken_at(), earlier);
   made.others = std::move(split->others);
   DAYBOOK_RETURN_IF_ERROR(WriteBackup(source, earlier.empty() ? nullptr : &earlier.back(), made));
+  DAYBOOK_RETURN_IF_ERROR(StoreConflictRecords(folder, ruling.records));
+  const std::optional<std::uint64_t> keep = made.warning.empty() ? options.keep : std::nullopt;
   if (keep && !IsConsistent(made.backup)) {
     const fs::path spared = LastConsistent(split->continued);
     std::erase_if(split->continued, [&](const FoundBackup& old) { return old.path == spared; });

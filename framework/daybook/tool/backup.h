@@ -19,20 +19,26 @@ struct Backup {
   std::uint64_t copied_bytes = 0;  // the rest is shared with an earlier backup or the service
   std::size_t removed = 0;
   std::vector<FoundBackup> others;  // earlier backups that it does not continue, and that are kept
+  std::string warning;              // about an open conflict
+};
+
+struct BackupOptions {
+  std::optional<std::uint64_t> keep = std::nullopt;
+  std::string supersede = {};  // a backup or a conflict, to be settled in favour of this source
+  IfInconsistent if_inconsistent = IfInconsistent::kRefuse;
 };
 
 // Makes a backup of `source` as a new folder in `to`, named after its time. Tables that the last backup there has, too,
 // become hard links to them. So do tables of the service if `to` is on the same file system. `name` is how the caller
 // named the source. With `keep`, it then removes the oldest backups that the new one continues, until that many are
 // left, including the new one. The last consistent backup is kept in addition.
-// If the backup fails, nothing is left of it, and none is removed.
+// None is removed while a conflict is open. A failed backup removes none, and leaves at most the record of a conflict.
 //   kFailedPrecondition   `to` is inside the source, or another backup is being written there; or the logs lack events
 //                         that the source's read models, its history file or the newest backup have; or as
 //                         CheckIsConsistent
 //   kDataLoss             a store cannot be opened, or a table that no earlier backup has is damaged
 absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, const std::filesystem::path& to,
-                                  std::optional<std::uint64_t> keep,
-                                  IfInconsistent if_inconsistent = IfInconsistent::kRefuse);
+                                  const BackupOptions& options);
 
 // Copies a backup to `into`, which is empty, missing, or holds an unfinished restore. The whole backup is read first,
 // and nothing is copied unless it is sound. After an error, only the mark of RestoreFolder is left. `erasure_register`

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -27,8 +28,9 @@ using LogReaders = std::vector<std::unique_ptr<store::RocksEventReader>>;
 
 constexpr char kUseAnotherFolder[] = "To back up this data, name another folder";
 
-absl::Status AddMarksOfLog(const std::filesystem::path& directory, BackedUpLog& log) {
+absl::Status AddMarksOfLog(const std::filesystem::path& directory, BackedUpLog& log, std::uint64_t& identity) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto reader, OpenLog(directory / log.folder));
+  if (identity == 0) identity = store::internal::ReadIdentity(*reader).value_or(store::internal::LogIdentity()).id;
   DAYBOOK_ASSIGN_OR_RETURN(const auto first, store::internal::MarkAt(*reader, Position(1)));
   DAYBOOK_ASSIGN_OR_RETURN(const auto end, store::internal::MarkAt(*reader, reader->end()));
   DAYBOOK_ASSIGN_OR_RETURN(log.timelines, store::internal::ReadTimelines(*reader));
@@ -51,21 +53,6 @@ bool DescendsFrom(const BackupList& list, TimelineId timeline) {
   return timeline == 0 || std::ranges::any_of(list.logs, [&](const BackedUpLog& log) {
            return log.timelines.Contains(timeline, Position());
          });
-}
-
-// Whether, in each partition, the longer log continues the shorter one.
-absl::StatusOr<bool> HaveSameHistory(const FoundBackup& one, const FoundBackup& other) {
-  if (one.list.logs.size() != other.list.logs.size()) return false;
-  for (std::size_t i = 0; i < one.list.logs.size(); ++i) {
-    const bool is_longer = one.list.logs[i].last >= other.list.logs[i].last;
-    const FoundBackup& longer = is_longer ? one : other;
-    const LogMark& mark = (is_longer ? other : one).list.logs[i].last_mark;
-    if (mark == longer.list.logs[i].last_mark) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const auto log, OpenLog(longer.path / longer.list.logs[i].folder));
-    DAYBOOK_ASSIGN_OR_RETURN(const Lineage lineage, store::internal::LineageOf(*log, mark));
-    if (lineage != Lineage::kContinues) return false;
-  }
-  return true;
 }
 
 bool IsAtLeastAsLong(const BackupList& next, const BackupList& earlier) {
@@ -182,10 +169,24 @@ bool HaveSameOrigin(const BackupList& one, const BackupList& other) {
   return is_shared;
 }
 
+absl::StatusOr<bool> HaveSameHistory(const FoundBackup& one, const FoundBackup& other) {
+  if (one.list.logs.size() != other.list.logs.size()) return false;
+  for (std::size_t i = 0; i < one.list.logs.size(); ++i) {
+    const bool is_longer = one.list.logs[i].last >= other.list.logs[i].last;
+    const FoundBackup& longer = is_longer ? one : other;
+    const LogMark& mark = (is_longer ? other : one).list.logs[i].last_mark;
+    if (mark == longer.list.logs[i].last_mark) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const auto log, OpenLog(longer.path / longer.list.logs[i].folder));
+    DAYBOOK_ASSIGN_OR_RETURN(const Lineage lineage, store::internal::LineageOf(*log, mark));
+    if (lineage != Lineage::kContinues) return false;
+  }
+  return true;
+}
+
 absl::Status AddMarks(FoundBackup& backup) {
   BackupList& list = backup.list;
   if (list.has_marks) return absl::OkStatus();
-  for (BackedUpLog& log : list.logs) DAYBOOK_RETURN_IF_ERROR(AddMarksOfLog(backup.path, log));
+  for (BackedUpLog& log : list.logs) DAYBOOK_RETURN_IF_ERROR(AddMarksOfLog(backup.path, log, list.identity));
   if (list.logs.empty()) {
     const auto models = ModelMarksIn(backup.path);
     if (!models.ok() && !absl::IsNotFound(models.status())) return models.status();

@@ -12,7 +12,8 @@
 //
 // Invariants of a folder:
 //   1. A backup is added only if it continues the newest one, has forked a new timeline from their common history, or
-//      comes from a replica that lags. So the backup that was added last is of the newest timeline.
+//      comes from a replica that lags, or if an operator chooses it (conflicts.h). So the backup that was added
+//      last is of the newest timeline.
 //   2. A backup is pruned only in favour of one that continues it.
 //
 // Lists of backups are sorted as by BackupsIn. Thread safety: free functions.
@@ -23,6 +24,9 @@ absl::Status AddMarks(FoundBackup& backup);
 
 // Whether the logs begin with the same events.
 bool HaveSameOrigin(const BackupList& one, const BackupList& other);
+
+// Whether, in each partition, the longer log continues the shorter one. It opens the longer one.
+absl::StatusOr<bool> HaveSameHistory(const FoundBackup& one, const FoundBackup& other);
 
 // Of the backups with the same history as the last one, the one with the most events. Precondition: there is one.
 FoundBackup NewestOf(std::vector<FoundBackup> backups);

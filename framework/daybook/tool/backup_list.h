@@ -48,12 +48,13 @@ struct BackupList {
   std::map<std::string, std::uint64_t> models = {};  // without a log: the position of each read model
   bool has_marks = false;  // `models` and the logs' marks and timelines are set. Release 0.2.0 did not store them
   std::optional<bool> consistent = std::nullopt;  // see IsConsistent. Releases up to 0.3.0 did not store it
+  std::uint64_t identity = 0;                     // of the logs, as in LogIdentity; 0 = unknown
+  // What an operator has rejected: the names of a folder's backups, or the last manifests of a repository's spans.
+  std::vector<std::string> supersedes = {};
   // Only in a repository.
   std::optional<store::internal::ChainPlace> chain = std::nullopt;  // set for the base of a continuous backup
   std::string erasure_register = {};                                // the service's path for it; "" = it has none
   std::uint64_t erasures = 0;                                       // entries of the repository's register
-  std::vector<std::string> supersedes = {};  // the last manifests of the spans that an operator has rejected
-  bool is_contested = false;  // its process was still running when a copy of the service took over the repository
 
   std::uint64_t bytes() const;
   std::uint64_t events() const;
@@ -90,10 +91,12 @@ std::filesystem::path LastConsistent(const std::vector<FoundBackup>& backups);
 
 // The backup that `name` means: itself, or the newest in this folder (backup_history.h). kNotFound says what is
 // there instead. kDataLoss: its list is damaged. It then does not take an older backup in silence.
+// kFailedPrecondition: the folder has an open conflict (conflicts.h).
 absl::StatusOr<FoundBackup> FindBackup(const std::filesystem::path& name);
 
 // The newest backup in a folder that was taken by `time`. kNotFound: all are younger. kDataLoss: as above.
-// kFailedPrecondition: the clock was set back past `time`, so the backups' times do not say which one that is.
+// kFailedPrecondition: the clock was set back past `time`, so the backups' times do not say which one that is; or
+// as above.
 absl::StatusOr<FoundBackup> FindBackupBefore(const std::filesystem::path& folder, Timestamp time);
 
 // kDataLoss if restoring the backup would write outside the new directory.

@@ -318,7 +318,7 @@ absl::Status CheckMayChange(const std::string& directory) {
   if (IsAdminAddress(directory)) {
     return absl::FailedPreconditionError(directory + " is an address. Stop the service, and name its data directory");
   }
-  if (FindBackup(directory).ok()) {
+  if (FindBackup(directory).ok() || !BackupsIn(directory).empty()) {
     return absl::FailedPreconditionError(
         absl::StrCat(directory, " is a backup, which stays as it is: run daybook restore, and name the new directory"));
   }

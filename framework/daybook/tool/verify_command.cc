@@ -54,7 +54,7 @@ that no stream is split between partitions. It changes nothing. The exit code is
 A possibly inconsistent backup fails, unless you add --accept_inconsistent.
 
 Of a repository, it prints the times that can be restored, and downloads and checks every object. It then restores the
-latest moment below TMPDIR, and checks that data. It fails if the repository has two histories.
+latest moment below TMPDIR, and checks that data. A repository or a folder fails if it has two histories.
 
 The service's own program can also compare its read models with a rebuild: --verify.
 )";

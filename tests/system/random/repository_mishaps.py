@@ -17,14 +17,16 @@ from stack import s3
 from stack.base import HOST
 from tests.system.random import final
 from tests.system.random.continuous_backup import ContinuousBackup, wall_time
-from tests.system.random.deployment import tool_problem
+from tests.system.random.deployment import run_tool, tool_problem
 from tests.system.random.follower import Follower
 from tests.system.random.history import FOREIGN
 from tests.system.random.liveness import CANARIES
 from tests.system.random.node import Node
+from tests.system.random.report import Abort
 from tests.system.random.restores import Protection
 from tests.system.random.workload import GROUPS, VICTIM
 
+CLONE_ORDERS = ("copy first", "copy first, then a restart", "race", "service first")
 STEP_S = 10
 CLOCK_SAMPLING_S = 2.5  # a running program reads the system's clock only every two seconds
 SLOW_BYTES = 32 << 10  # rclone writes this much before it slows down
@@ -48,31 +50,28 @@ class RepositoryMishaps:
                 time.sleep(CLOCK_SAMPLING_S)
                 moments.append(self._moment_between_writes())
             for moment in moments:
-                self._restores_or_refuses(moment, "clock")
+                self._restores_or_refuses(moment)
             self.continuous.check_repository()
             self._renew_repository()
 
     def clone_machine(self, target: int) -> None:
-        """A copy follows into the same repository, and takes a write. For an odd target, the real follower is down."""
+        """A copy follows into the same repository, and both take a write."""
+        order = CLONE_ORDERS[target % len(CLONE_ORDERS)]
+        self.report.note(f"the machine is cloned: {order}")
         with self.workload.paused():
             final.await_effects(self.client)
-            with self._copy_of_service() as copy, contextlib.closing(self._follower_of(copy)) as follower:
-                self.continuous.resume_after("")
-                with self.follower.stopped(signal.SIGKILL) if target % 2 else contextlib.nullcontext():
-                    follower.start()
-                    self._await_verdict(follower)
-                    body = {"owner": "ann", "client_id": "north", "entry": FOREIGN}
-                    request = f"PUT /wallets/{GROUPS[0]}.ann.{FOREIGN}"
-                    self.report.require(6, "no_start",
-                                        lambda: self.client.request(copy, "staff", request, body).status >= 300)
-                    if target % 4 < 2:  # otherwise, the two followers race
-                        self._await_verdict(follower)
-                self.client.execute("post", CANARIES[0])
-                self._await_verdict(self.follower)
-                self._await_verdict(follower)
-                if self.follower.backed_up_until > self.client.history.acknowledged()[-1].end:
-                    self._restores_or_refuses(None, "--span=")
-            self._supersede_copy()
+            with self._copy_of_service() as copy:
+                with contextlib.closing(self._follower_of(copy)) as follower:
+                    self._write_on_both(copy, follower, order)
+                if order == "service first" and self.follower.refusals:
+                    self.report.violate(6, "needless_refusal", f"the service is refused: {self.follower.refusals[0]}")
+                self._supersede_copy(self._check_choices())
+                self._write_on_copy(copy, "b")
+                if not tool_problem("backup", copy.address("admin"), self.follower.repository):
+                    self.report.violate(7, "mistake_accepted", "the superseded copy is backed up")
+            self.client.execute("post", CANARIES[0])
+            self.continuous.resume_after("")
+            self.continuous.check_repository()
 
     def cut_upload(self, _: int) -> None:
         """A follower writes through rclone and a slow link, and is killed as soon as a new object is visible."""
@@ -105,10 +104,10 @@ class RepositoryMishaps:
         self.continuous.resume_after("")
         return moment
 
-    def _restores_or_refuses(self, moment: int | None, cause: str) -> None:
+    def _restores_or_refuses(self, moment: int) -> None:
         if not (problem := self.continuous.restore_problem(moment)):
             self.continuous.try_restore(moment)
-        elif cause in problem:
+        elif "clock" in problem:
             self.report.note(problem)
         else:
             self.report.violate(1, "backup_damaged", problem)
@@ -149,15 +148,51 @@ class RepositoryMishaps:
         self.report.require(6, "backup_stalls", lambda: "" if follower.refusals or follower.backed_up_until > begin
                             else f"{follower} neither catches up nor refuses")
 
-    def _supersede_copy(self) -> None:
-        """One command, which the refusal has named, must give the repository back to the real service."""
+    def _write_on_copy(self, copy: Node, name: str) -> None:
+        body = {"owner": "ann", "client_id": "north", "entry": FOREIGN}
+        request = f"PUT /wallets/{GROUPS[0]}.ann.{FOREIGN}{name}"
+        self.report.require(6, "no_start", lambda: self.client.request(copy, "staff", request, body).status >= 300)
+
+    def _write_on_both(self, copy: Node, follower: Follower, order: str) -> None:
+        """Afterwards, at least one of the two followers has been refused."""
+        if order == "service first":
+            self.client.execute("post", CANARIES[0])
+        self.continuous.resume_after("")
+        restarts = order == "copy first, then a restart"
+        with self.follower.stopped(signal.SIGKILL) if restarts else contextlib.nullcontext():
+            follower.start()
+            self._await_verdict(follower)
+            self._write_on_copy(copy, "a")
+            if order != "race":
+                self._await_verdict(follower)
+            if restarts:
+                with self.node.stopped():
+                    pass
+        self.client.execute("post", CANARIES[0])
+        self._await_verdict(self.follower)
+        self._await_verdict(follower)
+
+    def _check_choices(self) -> str:
+        """Only an explicit choice is restored, and one of those offered is the real service's. Returns the refusal."""
+        refusal = self.continuous.restore_problem(None)
+        self.report.note(refusal or "the restore chooses")
+        if "two histories" not in refusal or not tool_problem("verify", self.follower.repository):
+            self.report.violate(1, "conflict_unnoticed", refusal or "a follower is refused, but the restore chooses")
+            raise Abort
+        if all(self._restores_copy(span) for span in re.findall(r"--span=\S+", refusal)):
+            self.report.violate(1, "backup_damaged", f"no choice gives the real service: {refusal}")
+        return refusal
+
+    def _restores_copy(self, span: str) -> bool:
+        shutil.rmtree(folder := self.deployment.folder / "trial", ignore_errors=True)
+        restore = ("restore", self.follower.repository, folder / "data", f"--erasure_register={folder}/erasures", span)
+        self.report.require(6, "tool_fails", lambda: tool_problem(*restore), 0)
+        return FOREIGN in run_tool("events", folder / "data", "--stream=wallet", "--json")[0]
+
+    def _supersede_copy(self, refusal: str) -> None:
+        """One command, which the restore has named, must give the repository to the real service."""
         backup = ("backup", self.node.address("admin"), self.follower.repository)
         with self.follower.stopped(signal.SIGKILL):
-            if problem := tool_problem(*backup):
-                self.report.note(problem)
-                advice = re.findall(r"--supersede=\S+", problem)
-                self.report.require(6, "locked_out", lambda: tool_problem(*backup, *advice), 0)
+            self.report.require(6, "locked_out",
+                                lambda: tool_problem(*backup, *re.findall(r"--supersede=\S+", refusal)), 0)
             self.follower.refusals.clear()
-        self.client.execute("post", CANARIES[0])
-        self.continuous.resume_after("")
-        self.continuous.check_repository()

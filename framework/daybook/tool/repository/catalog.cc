@@ -4,7 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
@@ -86,6 +85,18 @@ void ForgetUnfinished(const Listing& listing, std::vector<Segment>& segments) {
   });
 }
 
+absl::Status ReadConflicts(const Repository& repository, Catalog& catalog) {
+  std::vector<std::string> records;
+  for (const auto& [object, bytes] : catalog.listing) {
+    if (Conflicts::IsRecord(object)) records.push_back(object);
+  }
+  return repository.ForEach(records, catalog.listing, [&](std::size_t i, const absl::StatusOr<fs::path>& file) {
+    const absl::StatusOr<std::string> text = file.ok() ? ReadFile(*file) : file.status();
+    catalog.conflicts.Add(records[i], text.value_or(""));
+    return absl::IsDataLoss(text.status()) ? absl::OkStatus() : text.status();
+  });
+}
+
 void AddEnd(PartitionId partition, const store::internal::LogMark& mark, LogEnds& ends) {
   if (mark.position != Position() && mark.position >= ends[partition].position) ends[partition] = mark;
 }
@@ -126,6 +137,7 @@ absl::StatusOr<Catalog> Catalog::Read(const Repository& repository, const std::s
   }
   std::erase_if(catalog.segments, [](const auto& chain) { return chain.second.empty(); });
   DAYBOOK_RETURN_IF_ERROR(FindLostObjects(repository, skipped, catalog));
+  DAYBOOK_RETURN_IF_ERROR(ReadConflicts(repository, catalog));
   DAYBOOK_RETURN_IF_ERROR(
       repository.ForEach(manifests, catalog.listing, [&](std::size_t i, const absl::StatusOr<fs::path>& file) {
         absl::StatusOr<FoundBackup> backup = ParseManifest(repository, manifests[i], file);
@@ -182,7 +194,7 @@ std::vector<Span> Catalog::Spans() const {
   }
   for (Span& span : spans) {
     for (const Segment& segment : SegmentsOf(span.chain)) span.until = std::max(span.until, segment.until);
-    for (const BackedUpLog& log : span.last().logs) AddEnd(PartitionOf(log), log.last_mark, span.end);
+    span.end = EndsOf(span.last());
     if (const auto ends = chain_ends.find(span.chain); ends != chain_ends.end()) {
       for (const auto& [partition, mark] : ends->second) AddEnd(partition, mark, span.end);
     }
@@ -209,13 +221,6 @@ std::uint64_t Catalog::erasures() const {
 std::string ProcessOf(const std::string& chain) {
   const std::optional<store::internal::ChainOrigin> origin = store::internal::ChainOrigin::Of(chain);
   return origin ? origin->process : chain;
-}
-
-// Its folder is "events", "events/0" or "events/2-of-4".
-PartitionId PartitionOf(const BackedUpLog& log) {
-  const std::string name = fs::path(log.folder).filename().string();
-  std::uint32_t number = 0;
-  return PartitionId(absl::SimpleAtoi(name.substr(0, name.find('-')), &number) ? number : 0);
 }
 
 std::string ManifestOf(const FoundBackup& backup) { return kManifestObjects + backup.path.filename().string(); }

@@ -10,13 +10,12 @@
 #include "absl/status/statusor.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/tool/backup_list.h"
+#include "daybook/tool/conflicts.h"
+#include "daybook/tool/log_ends.h"
 #include "daybook/tool/repository/repository.h"
 #include "daybook/tool/repository/segment.h"
 
 namespace daybook::tool {
-
-// The last known event of each partition that has one.
-using LogEnds = std::map<PartitionId, store::internal::LogMark>;
 
 // Consecutive moments that a chain restores, or the one moment of a backup without a chain.
 struct Span {
@@ -40,7 +39,7 @@ struct Span {
 
 // What a repository holds at one moment. Thread safety: a value type.
 struct Catalog {
-  // Downloads all manifests, and ignores the objects in `skipped` and the backups that need them.
+  // Downloads all manifests and conflicts, and ignores the objects in `skipped` and the backups that need them.
   static absl::StatusOr<Catalog> Read(const Repository& repository, const std::set<std::string>& skipped = {});
 
   // Downloads the last segments of each chain, for Span::end.
@@ -60,6 +59,7 @@ struct Catalog {
   std::map<std::string, std::vector<Segment>> segments;  // by chain
   std::vector<Segment> lost_segments;                    // only their receipts are left
   std::map<std::string, LogEnds> chain_ends;
+  Conflicts conflicts;
 
   struct FileUse {
     BackedUpFile file;
@@ -70,7 +70,6 @@ struct Catalog {
 };
 
 std::string ProcessOf(const std::string& chain);
-PartitionId PartitionOf(const BackedUpLog& log);
 std::string ManifestOf(const FoundBackup& backup);
 // The moment that the backup restores.
 Timestamp TimeOf(const FoundBackup& backup);

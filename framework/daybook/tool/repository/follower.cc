@@ -50,6 +50,7 @@ class BaseJob {
  public:
   struct News {
     std::optional<AcceptedChain> accepted;
+    std::string warning;
     std::optional<Backup> stored;
     std::optional<absl::Status> end;
     absl::StatusOr<Pruned> pruned = Pruned();
@@ -79,11 +80,11 @@ class BaseJob {
     DAYBOOK_ASSIGN_OR_RETURN(const Repository repository,
                              Repository::Open(options.repository, Repository::IfEmpty::kRefuse, stop));
     DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<Upload> upload, Upload::Prepare(repository, options.upload));
-    if (upload->is_contested()) return upload->Finish().status();
     const ChainPlace place = upload->present();
     {
       const absl::MutexLock lock(&mu_);
       news_.accepted = {place.chain, upload->register_path(), upload->stored_register(), upload->known_receipts()};
+      news_.warning = upload->warning();
     }
     if (place.chain != last_base.chain || place.offset != last_base.offset) {
       DAYBOOK_ASSIGN_OR_RETURN(Backup made, upload->Finish());
@@ -193,6 +194,7 @@ class Follower {
       accepted_ = *std::move(news.accepted);
       known_receipts_.merge(accepted_.receipts);
     }
+    if (!news.warning.empty()) Say("Warning: " + news.warning);
     if (news.stored) {
       const FoundBackup& made = news.stored->backup;
       base_ = made.list.chain.value_or(ChainPlace());

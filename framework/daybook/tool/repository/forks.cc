@@ -1,87 +1,78 @@
 #include "daybook/tool/repository/forks.h"
 
 #include <algorithm>
-#include <map>
-#include <memory>
+#include <cstdint>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/tool/backup_history.h"
-#include "daybook/tool/data_source.h"
 
 namespace daybook::tool {
 namespace {
 
-using LogsByPartition = std::map<PartitionId, std::unique_ptr<store::RocksEventReader>>;
-
-absl::StatusOr<LogsByPartition> OpenByPartition(const FoundBackup& backup) {
-  LogsByPartition logs;
-  for (const BackedUpLog& log : backup.list.logs) {
-    DAYBOOK_ASSIGN_OR_RETURN(logs[PartitionOf(log)], OpenLog(backup.path / log.folder));
-  }
-  return logs;
-}
-
-absl::StatusOr<bool> ContinuesSpan(const LogsByPartition& logs, const Span& span) {
-  for (const auto& [partition, mark] : span.end) {
-    if (!logs.contains(partition)) return false;
-    DAYBOOK_ASSIGN_OR_RETURN(const auto lineage, store::internal::LineageOf(*logs.at(partition), mark));
-    if (lineage != store::internal::Lineage::kContinues) return false;
-  }
-  return true;
-}
+using store::internal::Lineage;
 
 // Copies of an empty log have no first event in common.
 bool MayBeCopies(const BackupList& next, const Span& span, const std::vector<Span>& spans) {
   if (span.last().timeline() != next.timeline() || span.last().logs.size() != next.logs.size()) return false;
   const auto began_empty = [](const Span& one) { return one.backups.front()->list.events() == 0; };
-  return HaveSameOrigin(next, span.last()) || span.last().events() == 0 ||
-         (next.events() > 0 && std::ranges::any_of(spans, began_empty));
+  return HaveSameOrigin(next, span.last()) || (next.identity != 0 && next.identity == span.last().identity) ||
+         span.last().events() == 0 || (next.events() > 0 && std::ranges::any_of(spans, began_empty));
 }
 
-bool BeganBefore(const BackupList& next, const Span& rival, const std::vector<Span>& spans) {
-  if (!next.chain) return false;
-  return std::ranges::any_of(spans, [&](const Span& own) {
-    return own.process() == ProcessOf(next.chain->chain) && !own.is_superseded &&
-           ManifestOf(*own.backups.front()) < ManifestOf(*rival.backups.front());
-  });
+bool AreUnrelated(const BackupList& one, const BackupList& other) {
+  return one.identity != 0 && other.identity != 0 && one.identity != other.identity && !HaveSameOrigin(one, other);
+}
+
+std::uint64_t EventsOf(const Span& span) {
+  std::uint64_t events = 0;
+  for (const auto& [partition, mark] : span.end) events += mark.position.value();
+  return events;
 }
 
 }  // namespace
 
 absl::StatusOr<Succession> FindSuccession(const FoundBackup& next, const std::vector<Span>& spans) {
-  DAYBOOK_ASSIGN_OR_RETURN(const LogsByPartition logs, OpenByPartition(next));
-  Succession found;
-  bool is_disputed = false;  // a log can have lost the repository although it has all its events
-  bool precedes_rivals = true;
+  DAYBOOK_ASSIGN_OR_RETURN(const BackupLogs logs, BackupLogs::Open(next));
+  Succession found = {.rival_span = &spans.back()};
+  Rival& rival = found.rival;
+  bool is_superseded = false;  // a log can have lost the repository although it has all its events
+  bool has_diverged = false;
+  const Span* shared = nullptr;
   for (const Span& span : spans) {
     const bool is_comparable = MayBeCopies(next.list, span, spans);
-    bool is_other = !span.is_superseded;
+    Lineage lineage = span.is_superseded ? Lineage::kDiverged : Lineage::kContinues;
     if (is_comparable) {
-      DAYBOOK_ASSIGN_OR_RETURN(is_other, ContinuesSpan(logs, span));
+      DAYBOOK_ASSIGN_OR_RETURN(lineage, logs.Compare(span.end));
     }
-    if (is_other) {
-      is_disputed =
-          is_disputed || span.is_superseded || (is_comparable && &span == &spans.back() && span.last().is_contested);
+    if (lineage == Lineage::kContinues) {
+      is_superseded = is_superseded || span.is_superseded;
+      if (is_comparable && (shared == nullptr || EventsOf(span) >= EventsOf(*shared))) shared = &span;
       for (const FoundBackup* const backup : span.backups) found.others.push_back(*backup);
-    } else {
-      found.superseded.push_back(ManifestOf(*span.backups.back()));
-      if (span.is_superseded) continue;
-      found.rival = &span;
-      precedes_rivals = precedes_rivals && BeganBefore(next.list, span, spans);
+      continue;
     }
+    found.superseded.push_back(ManifestOf(*span.backups.back()));
+    if (span.is_superseded) continue;
+    found.rival_span = &span;
+    rival.relation = AreUnrelated(next.list, span.last()) ? Rival::Relation::kExplained : Rival::Relation::kDisputed;
+    const std::string& first = span.backups.front()->list.ordered_at;
+    if (rival.since.empty() || first < rival.since) rival.since = first;
+    has_diverged = has_diverged || lineage == Lineage::kDiverged;
   }
   std::ranges::sort(found.others, {}, &ManifestOf);
-  found.is_incumbent = found.rival != nullptr && precedes_rivals && !is_disputed;
-  if (found.rival == nullptr && is_disputed) found.rival = &spans.back();
+  found.is_behind = rival.relation == Rival::Relation::kDisputed && !has_diverged;
+  if (is_superseded) rival.relation = Rival::Relation::kExplained;
+  rival.name = found.rival_span->name();
+  rival.end = found.rival_span->end;
+  if (shared != nullptr) rival.shared = shared->name();
   return found;
 }
 
 absl::StatusOr<const Span*> FindUncontinued(const FoundBackup& backup, const std::vector<const Span*>& spans) {
-  DAYBOOK_ASSIGN_OR_RETURN(const LogsByPartition logs, OpenByPartition(backup));
+  DAYBOOK_ASSIGN_OR_RETURN(const BackupLogs logs, BackupLogs::Open(backup));
   const Span* last = nullptr;
   for (const Span* const span : spans) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_continued, ContinuesSpan(logs, *span));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_continued, logs.Continue(span->end));
     if (!is_continued) last = span;
   }
   return last;
@@ -92,6 +83,23 @@ absl::Status TwoHistories(const Repository& repository, const Span& one, const S
       repository.name(), " has two histories: ", one.Describe(), " and ", other.Describe(),
       ". A copy of the service has written to it, or a clock step hides their order. To restore one of them, add ",
       "--span=", one.name(), " or --span=", other.name(), ". If the right service still runs, back it up instead"));
+}
+
+absl::Status OpenConflict(const Repository& repository, const Conflict& conflict, const std::vector<Span>& spans,
+                          const Span& span) {
+  const Span* accepted = &span;
+  for (const Span& other : spans) {  // if both sides have written at once, `span` can be of the refused one
+    const bool is_rival = !other.is_superseded && other.name() != conflict.shared &&
+                          other.last().timeline() == conflict.timeline && other.last().ordered_at >= conflict.since;
+    if (span.name() == conflict.shared && is_rival) accepted = &other;
+  }
+  std::string text = absl::StrCat(conflict.Describe(repository.name()), ". If the real service is lost, restore with ",
+                                  "--span=", accepted->name(), " if its backups were accepted");
+  if (!conflict.shared.empty()) absl::StrAppend(&text, ", or with --span=", conflict.shared, " if not");
+  if (span.last().timeline() == spans.back().last().timeline()) {
+    absl::StrAppend(&text, ". ", conflict.HowToSettle(repository.name()));
+  }
+  return absl::FailedPreconditionError(text);
 }
 
 }  // namespace daybook::tool

@@ -15,14 +15,14 @@ namespace daybook::tool {
 
 // How a new backup relates to the spans of a repository.
 struct Succession {
-  const Span* rival = nullptr;  // the last span that contradicts the backup
-  // The backup's process wrote to the repository before any rival did, so they were no restarts of it.
-  bool is_incumbent = false;
+  Rival rival;
+  const Span* rival_span = nullptr;
+  bool is_behind = false;               // it lacks events, but none of its own contradicts them
   std::vector<std::string> superseded;  // BackupList::supersedes, if the backup wins
   std::vector<FoundBackup> others;      // the backups that are neither rivals nor superseded
 };
 
-// The logs of `next` are in its path. The result points into `spans`.
+// The logs of `next` are in its path. The result points into `spans`, which is not empty.
 absl::StatusOr<Succession> FindSuccession(const FoundBackup& next, const std::vector<Span>& spans);
 
 // Returns the last of these spans that the logs in the backup's path do not continue, or null.
@@ -30,6 +30,10 @@ absl::StatusOr<const Span*> FindUncontinued(const FoundBackup& backup, const std
 
 // The kFailedPrecondition of a restore that would have to choose.
 absl::Status TwoHistories(const Repository& repository, const Span& one, const Span& other);
+
+// The same if a conflict disputes `span`, which is one of `spans`.
+absl::Status OpenConflict(const Repository& repository, const Conflict& conflict, const std::vector<Span>& spans,
+                          const Span& span);
 
 }  // namespace daybook::tool
 

@@ -104,6 +104,9 @@ absl::StatusOr<Pruned> Prune(const Repository& repository, absl::Duration keep_f
                         absl::StrCat("old backups are not removed, because ", error.message(),
                                      absl::IsDataLoss(error) ? ". If the error persists, delete that object" : ""));
   }
+  if (!catalog.backups.empty() && catalog.conflicts.Disputing(catalog.backups.back().list) != nullptr) {
+    return Pruned{.note = "no backups are removed while the repository has two histories"};
+  }
   const std::vector<Span> spans = catalog.Spans();
   const ProvenAges ages = ProvenAges::Of(spans, present);
   const std::set<std::string> expired = ExpiredManifests(catalog, spans, ages, keep_for, present.chain);

@@ -20,7 +20,8 @@ struct Pruned {
 };
 
 // Removes the backups that no time within `keep_for` needs, by their ProvenAges. It keeps the last consistent one, the
-// last base of the `present` chain, and for a week the objects without a manifest. It can be interrupted at any point.
+// last base of the `present` chain, and for a week the objects without a manifest. It removes nothing while a
+// conflict is open, because the real service's backups may be the old ones. It can be interrupted at any point.
 // Thread safety: a free function.
 absl::StatusOr<Pruned> Prune(const Repository& repository, absl::Duration keep_for,
                              const store::internal::ChainPlace& present);

@@ -12,6 +12,7 @@
 #include "daybook/base/status.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/tool/backup_list.h"
+#include "daybook/tool/conflicts.h"
 #include "daybook/tool/files.h"
 #include "daybook/tool/progress.h"
 #include "daybook/tool/repository/scratch_folder.h"
@@ -31,9 +32,10 @@ constexpr std::uint64_t kTransferBytesMax = std::uint64_t{256} << 20;
 constexpr std::size_t kTransferObjectsMax = 2000;
 
 bool BelongsToRepository(const std::string& object) {
-  return std::ranges::any_of(std::initializer_list<const char*>{kManifestObjects, kFileObjects, kRegisterObjects,
-                                                                kSegmentObjects, kReceiptObjects, kUnfinishedObjects},
-                             [&](const char* folder) { return object.starts_with(folder); });
+  return std::ranges::any_of(
+      std::initializer_list<const char*>{kManifestObjects, kFileObjects, kRegisterObjects, kSegmentObjects,
+                                         kReceiptObjects, kUnfinishedObjects, kConflictObjects},
+      [&](const char* folder) { return object.starts_with(folder); });
 }
 
 std::uint64_t ListedBytes(const Listing& listing, const std::string& object) {

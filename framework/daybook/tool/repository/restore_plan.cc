@@ -21,7 +21,7 @@ const Span* LatestSpan(const SpanChoice& spans) {
     const auto is_ahead = [&](const auto& own) {
       return !latest->end.contains(own.first) || own.second.position > latest->end.at(own.first).position;
     };
-    if (began_earlier && !latest->last().is_contested && span->last().timeline() == latest->last().timeline() &&
+    if (began_earlier && span->last().timeline() == latest->last().timeline() &&
         std::ranges::any_of(span->end, is_ahead)) {
       latest = span;
     }
@@ -162,10 +162,8 @@ absl::Status CheckEndIsNotLost(const Repository& repository, const Catalog& cata
 // Refuses to make a choice that only the operator can make.
 absl::Status CheckChoice(const Repository& repository, const Catalog& catalog, const std::vector<Span>& spans,
                          const Span& span, std::optional<Timestamp> before) {
-  const Span& newest = spans.back();
-  if (newest.last().is_contested && span.last().timeline() == newest.last().timeline() &&
-      span.name() != newest.name() && span.IsBeyond(newest.last())) {
-    return TwoHistories(repository, newest, span);
+  if (const Conflict* const conflict = catalog.conflicts.Disputing(before ? span.last() : spans.back().last())) {
+    return OpenConflict(repository, *conflict, spans, span);
   }
   const std::string doubt = before ? DoubtAbout(catalog, spans, span, *before) : "";
   if (!before || doubt.empty()) return absl::OkStatus();

@@ -9,6 +9,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/log_rewrite.h"
+#include "daybook/tool/admin_client.h"
 #include "daybook/tool/backup_history.h"
 #include "daybook/tool/backup_source.h"
 #include "daybook/tool/files.h"
@@ -110,9 +111,10 @@ absl::Status Upload::CheckHistory() {
   }
   const std::vector<Span> spans = catalog_.Spans();
   DAYBOOK_ASSIGN_OR_RETURN(Succession succession, FindSuccession(next_, spans));
-  // A replica that lacks events of a backup merely lags.
-  DAYBOOK_RETURN_IF_ERROR(
-      CheckMayAdd(next_, kind, kind == SourceKind::kReplica ? catalog_.backups : succession.others));
+  const bool has_caught_up = IsAdminAddress(options_.service) && catch_up_error_.empty();
+  const bool lags = kind == SourceKind::kReplica && !has_caught_up && succession.is_behind;
+  if (lags) succession.rival.relation = Rival::Relation::kExplained;
+  DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(next_, kind, lags ? catalog_.backups : succession.others));
   const std::string timeline = store::internal::FormatTimeline(next_.list.timeline());
   if (next_.list.timeline() == catalog_.backups.back().list.timeline() || timeline == options_.accept_timeline) {
     return CheckSuccession(std::move(succession));
@@ -124,27 +126,25 @@ absl::Status Upload::CheckHistory() {
 }
 
 absl::Status Upload::CheckSuccession(Succession succession) {
-  const Span* const rival = succession.rival;
-  if (rival == nullptr || rival->name() == options_.supersede) {
+  DAYBOOK_ASSIGN_OR_RETURN(ruling_,
+                           catalog_.conflicts.Rule(next_, succession.rival, options_.supersede, repository_.name()));
+  if (ruling_.is_accepted) {
     next_.list.supersedes = std::move(succession.superseded);
     return absl::OkStatus();
   }
-  const std::string cause =
-      absl::StrCat(options_.service, " does not continue ", rival->Describe(), " of ", repository_.name());
-  const std::string remedy = absl::StrCat("stop the copy's backups, and run once: daybook backup ", options_.service,
-                                          " ", repository_.name(), " --supersede=", rival->name());
-  if (!succession.is_incumbent) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        cause, ". No backup was made. If this service is a copy, back it up elsewhere. If its data was lost or rolled ",
-        "back, restore it into a new directory, or stop it and run `daybook promote`. If it is the real service and a ",
-        "copy has written that span, ", remedy));
+  const std::string cause = absl::StrCat(options_.service, " does not continue ", succession.rival_span->Describe(),
+                                         " of ", repository_.name(), ". No backup was made");
+  // This is no refusal yet, so a follower retries until restores know of the conflict.
+  if (const absl::Status put = PutConflictRecords(); !put.ok()) {
+    return absl::UnavailableError(absl::StrCat(cause, ", and the conflict could not be recorded: ", put.message()));
   }
-  refusal_ = BackupRefusal(absl::StrCat(cause, ", which a copy of it has written while it was running. Restores now ",
-                                        "refuse to choose. If this is the real service, ", remedy));
-  const BackupList& newest = catalog_.backups.back().list;
-  if (newest.is_contested) return refusal_;
-  next_.list.is_contested = true;
-  next_.list.supersedes = newest.supersedes;
+  return absl::FailedPreconditionError(absl::StrCat(
+      cause, ". If its data was lost or rolled back, restore it into a new directory, or stop it and run `daybook ",
+      "promote`. ", ruling_.advice));
+}
+
+absl::Status Upload::PutConflictRecords() const {
+  for (const auto& [object, text] : ruling_.records) DAYBOOK_RETURN_IF_ERROR(repository_.Put(object, text));
   return absl::OkStatus();
 }
 
@@ -233,8 +233,8 @@ absl::StatusOr<Backup> Upload::Finish() {
   if (listing.contains(manifest()))
     return absl::UnavailableError(repository_.PathOf(manifest()) + " was written meanwhile. Run the command again");
   DAYBOOK_RETURN_IF_ERROR(PutManifest());
-  DAYBOOK_RETURN_IF_ERROR(refusal_);
-  Backup made = {.backup = {repository_.PathOf(manifest()), std::move(next_.list), true}};
+  DAYBOOK_RETURN_IF_ERROR(PutConflictRecords());
+  Backup made = {.backup = {repository_.PathOf(manifest()), std::move(next_.list), true}, .warning = warning()};
   for (const auto& [object, file] : added) made.copied_bytes += expected.at(object);
   source_.reset();
   return made;

@@ -19,7 +19,7 @@ namespace daybook::tool {
 struct UploadOptions {
   std::string service;                // as for DataSource::Open
   std::string accept_timeline = {};   // a timeline that may follow the newest backup's
-  std::string supersede = {};         // a span that the backup need not continue
+  std::string supersede = {};         // a span or a conflict, to be settled in favour of this service
   std::string erasure_register = {};  // "" = the path that the service has recorded
   bool starts_chain = false;          // the backup is a base for segments
   bool reuses_files = true;           // false repairs a repository with damaged files
@@ -35,8 +35,7 @@ struct UploadOptions {
 class Upload {
  public:
   // Takes a checkpoint, checks that it continues the repository, and uploads the erasure register. If it does not
-  // continue it, the error is a BackupRefusal, and nothing is written. The exception is a service that a copy of
-  // itself has displaced: Finish stores its backup, so that no restore chooses silently, and then returns the refusal.
+  // continue it, the error is a BackupRefusal, and at most a conflict is recorded (conflicts.h).
   static absl::StatusOr<std::unique_ptr<Upload>> Prepare(Repository repository, UploadOptions options);
 
   // Uploads the files that the repository lacks, and then the manifest. Call it once.
@@ -44,7 +43,8 @@ class Upload {
 
   // The time of the checkpoint. It has a chain if the service runs with --continuous_backup.
   const store::internal::ChainPlace& present() const { return present_; }
-  bool is_contested() const { return next_.list.is_contested; }
+  // Describes a conflict that stays open; "" if there is none.
+  const std::string& warning() const { return ruling_.warning; }
   // The receipts of the objects that the checkpoint was compared with, and of its own manifest.
   std::set<std::string> known_receipts() const;
   // See DataSource::CatchUp.
@@ -59,6 +59,7 @@ class Upload {
   absl::Status OpenSource();
   absl::Status CheckHistory();
   absl::Status CheckSuccession(Succession succession);
+  absl::Status PutConflictRecords() const;
   std::string manifest() const;
   absl::Status PutManifest() const;
   absl::Status AddRegister();
@@ -72,7 +73,7 @@ class Upload {
   std::unique_ptr<DataSource> source_;
   std::string catch_up_error_;
   store::internal::ChainPlace present_;
-  absl::Status refusal_;  // of a contested backup
+  Ruling ruling_;
   FoundBackup next_;
   std::string register_path_;
   StoredRegister register_;

@@ -38,9 +38,9 @@ enum class Release : std::uint8_t { kCurrent, kEarlier };
 class BackupHistoryTest : public ::testing::TestWithParam<Release> {
  protected:
   std::string Path(const std::string& name) const { return directory_.path() + "/" + name; }
-  std::string Backup(const StoredService& service, const std::string& keep = "--keep=1") {
+  std::string Backup(const StoredService& service, const std::string& option = "--keep=1") {
     out_.str("");
-    return std::string(BackupCommand().run({service.data, backups_, keep, "--accept_inconsistent"}, out_).message());
+    return std::string(BackupCommand().run({service.data, backups_, option, "--accept_inconsistent"}, out_).message());
   }
   // Adds a backup without any check, as if the clock showed `taken_at`.
   fs::path AddBackup(const StoredService& service, const std::string& taken_at = "") {
@@ -73,6 +73,11 @@ class BackupHistoryTest : public ::testing::TestWithParam<Release> {
     std::vector<std::uint64_t> events;
     for (const FoundBackup& backup : BackupsIn(backups_)) events.push_back(backup.list.events());
     return events;
+  }
+  // Returns the number of events that a restore would choose, or its refusal.
+  std::string Choice() const {
+    const absl::StatusOr<FoundBackup> newest = FindBackup(backups_);
+    return newest.ok() ? std::to_string(newest->list.events()) : std::string(newest.status().message());
   }
   std::uint64_t NewestEvents() const { return FindBackup(backups_).value().list.events(); }
 
@@ -113,6 +118,55 @@ TEST_P(BackupHistoryTest, ADirectoryThatWasRolledBackIsRefusedUntilItIsPromoted)
   service_.Run(0);
   ASSERT_EQ(Backup(service_), "");
   EXPECT_THAT(Events(), ElementsAre(4, 5));
+}
+
+TEST_P(BackupHistoryTest, ARefusedServiceSupersedesTheBackupsOfItsCopy) {
+  service_.Run(2);
+  const fs::path shared = AddBackup(service_);
+  const StoredService copy = {Path("copy")};
+  CopyFolder(service_.data, copy.data);
+  copy.Run(3);
+  const fs::path copied = AddBackup(copy);
+  const std::string advised = AdvisedName(Backup(service_));
+  EXPECT_THAT(Choice(), AllOf(HasSubstr("two histories"), HasSubstr(shared.string()), HasSubstr(copied.string())));
+  EXPECT_FALSE(FindBackupBefore(backups_, Clock::System().Now()).ok());
+  ASSERT_EQ(Backup(copy), "");
+  EXPECT_THAT(out_.str(), HasSubstr("two histories"));
+  EXPECT_THAT(Events(), ElementsAre(2, 5, 5)) << "nothing is removed meanwhile";
+  Restore(shared, "chosen");
+
+  const Timestamp unsettled = Clock::System().Now();
+  ASSERT_EQ(Backup(service_, "--supersede=" + advised), "");
+  EXPECT_EQ(FindBackupBefore(backups_, unsettled).value().path, shared);
+  for (const int events : {0, 1}) {
+    service_.Run(events);
+    ASSERT_EQ(Backup(service_), "");
+    EXPECT_THAT(Backup(copy), HasSubstr("No backup was made"));
+    EXPECT_EQ(Choice(), std::to_string(2 + events));
+  }
+}
+
+TEST_P(BackupHistoryTest, TheServiceSettlesTheConflictOfARefusedCopyOnce) {
+  service_.Run(2);
+  const StoredService copy = {Path("copy")};
+  CopyFolder(service_.data, copy.data);
+  service_.Run(1);
+  AddBackup(service_, kFuture);
+  copy.Run(1);
+  EXPECT_THAT(Backup(copy), HasSubstr("No backup was made"));
+  ASSERT_EQ(Backup(service_, "--supersede=" + AdvisedName(Choice())), "");
+  copy.Run(1);
+  EXPECT_THAT(Backup(copy), HasSubstr("No backup was made"));
+  EXPECT_EQ(Choice(), "3");
+}
+
+TEST_P(BackupHistoryTest, ASourceThatWasCopiedBeforeTheNewestBackupLeavesNoConflict) {
+  service_.Run(1);
+  const StoredService earlier = {AddBackup(service_)};
+  service_.Run(1);
+  AddBackup(service_);
+  EXPECT_THAT(Backup(earlier), HasSubstr("No backup was made"));
+  EXPECT_EQ(Choice(), "2");
 }
 
 TEST_P(BackupHistoryTest, BackupsContinueAfterEachRestoreAndKeepTheAbandonedTimelines) {

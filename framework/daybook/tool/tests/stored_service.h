@@ -87,6 +87,14 @@ inline void CopyFolder(const std::string& from, const std::string& to) {
   std::filesystem::copy(from, to, std::filesystem::copy_options::recursive);
 }
 
+// Returns the value that a message advises for --supersede.
+inline std::string AdvisedName(const std::string& message) {
+  constexpr std::string_view kOption = "--supersede=";
+  if (!message.contains(kOption)) return "none in: " + message;
+  const std::string rest = message.substr(message.find(kOption) + kOption.size());
+  return rest.substr(0, rest.find(". "));
+}
+
 }  // namespace daybook::tool
 
 #endif  // DAYBOOK_TOOL_TESTS_STORED_SERVICE_H_

@@ -100,7 +100,8 @@ class Processes:
             return Service(directory / name, name, BINARIES / "beneficiary",
                            lambda: {**ROLES[role], "kafka_brokers": broker.bootstrap, **flags}, edges)
 
-        self.gateway = service("gateway", "admin", bos=f"{BOS}:{prefix}", kafka_connect="none")
+        self.gateway = service("gateway", "admin", bos=f"{BOS}:{prefix}", kafka_connect="none",
+                               accept_connector_settings="debezium-3.2")  # it has recorded the fixtures
         self.command = service("command", "admin")
         self.query = service("query", "http", "grpc", "admin", compat_instance=BOS)
 

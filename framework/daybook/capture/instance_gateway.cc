@@ -87,6 +87,7 @@ absl::StatusOr<std::unique_ptr<InstanceGateway>> InstanceGateway::Open(InstanceG
   engine.dead_letters = options.dead_letters;
   engine.replay_topic = options.replay_topic;
   engine.checks_connector_version = options.checks_connector_version;
+  engine.accept_connector_settings = options.accept_connector_settings;
   engine.sink_may_be_ahead = options.sink_may_be_ahead;
   engine.describe = database.describe;
   engine.is_mirror = database.is_mirror;

@@ -28,6 +28,7 @@ struct InstanceGatewayOptions {
   cdc::GatewayOptions::DeadLetters dead_letters = cdc::GatewayOptions::DeadLetters::kDirectory;
   std::string replay_topic;
   bool checks_connector_version = false;
+  std::vector<std::string> accept_connector_settings = {};
   bool sink_may_be_ahead = false;
   // Sees each record of a file, even if its offset was read before. May be empty.
   std::function<void(const cdc::Record&)> on_file_record = {};

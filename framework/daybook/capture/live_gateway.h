@@ -74,7 +74,7 @@ struct LiveGatewayOptions {
   std::function<void(const absl::Status&)> on_join_refused = nullptr;
 
   SchemaRegistryOptions schema_registry = {};
-  // Capture pauses when a connector gains a setting that can change values. Its error names the entry that accepts it.
+  // Capture halts at a connector's lossy setting or version. Its error names the entry that accepts it.
   std::vector<std::string> accept_connector_settings = {};
 };
 

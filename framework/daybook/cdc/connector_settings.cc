@@ -338,6 +338,19 @@ bool CanLoseChanges(std::string_view connector_version) {
   return version && version < MajorAndMinor(kFirstSafeConnectorVersion);
 }
 
+absl::Status CheckConnectorVersion(std::string_view connector_version, std::vector<std::string> acceptances) {
+  const auto version = MajorAndMinor(connector_version);
+  if (!version || !CanLoseChanges(connector_version)) return absl::OkStatus();
+  const std::string acceptance = absl::StrCat("debezium-", version->first, ".", version->second);
+  if (std::ranges::contains(acceptances, acceptance)) return absl::OkStatus();
+  acceptances.push_back(acceptance);
+  return absl::FailedPreconditionError(absl::StrCat(
+      "Debezium ", ToAbsl(connector_version), " wrote this record, and may have skipped changes when it restarted. ",
+      "Upgrade it to ", ToAbsl(kFirstSafeConnectorVersion), " or later, and take a snapshot once capture has caught ",
+      "up. To read the records from before the upgrade, or to keep this version at your own risk, restart with ",
+      "--accept_connector_settings=", absl::StrJoin(acceptances, ",")));
+}
+
 std::vector<std::string> LeftToTheWorker(const ConnectorConfiguration& configuration) {
   std::vector<std::string> left;
   for (const std::string_view name : {kKeyConverter, kValueConverter}) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "daybook/cdc/record.h"
 #include "daybook/cdc/table_schema.h"
 
@@ -45,6 +46,10 @@ inline constexpr std::string_view kFirstSafeConnectorVersion = "3.7.0";
 
 // Whether a version such as "3.2.3.Final" is earlier than that. False if it is not a version.
 bool CanLoseChanges(std::string_view connector_version);
+
+// kFailedPrecondition, with the next steps, if that version can lose changes and is not among the operator's
+// `acceptances`, as in "debezium-3.2".
+absl::Status CheckConnectorVersion(std::string_view connector_version, std::vector<std::string> acceptances);
 
 // A connector's settings by name, as Kafka Connect's GET /connectors/NAME/config shows them.
 using ConnectorConfiguration = std::map<std::string, std::string>;

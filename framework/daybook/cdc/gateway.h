@@ -74,8 +74,10 @@ struct GatewayOptions {
   // Of the letters that other gateways published and whose records are still to be read, how many are remembered, by
   // their id: the records of those before them are published as letters again.
   std::size_t letters_seen_max = 100'000;
-  // Whether a connector that can lose changes counts as a setting problem. Off for recordings: no upgrade changes them.
+  // Whether Ingest stops at a record of a connector that can lose changes. Off for recordings: no upgrade changes them.
   bool checks_connector_version = false;
+  // The values of --accept_connector_settings. A version that they accept only counts as a setting problem.
+  std::vector<std::string> accept_connector_settings;
   // For a sink that is not read back, and may have had later commands than the stored rows know of, because they were
   // rolled back or deleted. Open it as a standby, and make it active once the input has been read to its end. It then
   // sends every aggregate that has changed meanwhile, even in the state that it sent last, and reuses no command id.

@@ -34,6 +34,7 @@ absl::Status Gateway::Impl::Handle(const Record& record, absl::Status parsed) {
     ++count.replayed;
     change.mark.reset();
   }
+  if (parsed.ok()) DAYBOOK_RETURN_IF_ERROR(AdmitConnector(record, change));
   const bool counts = change.mark && change.table >= 0 && options.transactions == TransactionMode::kMetadata;
   if (!record.value && FollowsItsDelete(record)) {
     ++count.ignored;
@@ -77,7 +78,7 @@ absl::Status Gateway::Impl::Handle(const Record& record, absl::Status parsed) {
       if (change.operation == Operation::kDelete) place.deleted_key = Hash64(*record.key);
       NoteDatabase(change);
       CheckSettings(record, change);
-      CheckConnectorVersion(change);
+      NoteConnectorVersion(change);
       if (!distrust.empty()) change.mismatch = distrust;
       return ApplyRow(change);
   }
@@ -113,8 +114,19 @@ void Gateway::Impl::CheckSettings(const Record& record, const Change& c) {
   count.setting_problems = setting_problems.size();
 }
 
+absl::Status Gateway::Impl::AdmitConnector(const Record& record, const Change& c) {
+  const std::string& version = c.connector_version;
+  if (!options.checks_connector_version || replayed || version.empty() || version == admitted_version) {
+    return absl::OkStatus();
+  }
+  DAYBOOK_RETURN_IF_ERROR(Annotate(CheckConnectorVersion(version, options.accept_connector_settings),
+                                   absl::StrCat(ToAbsl(record.topic), "[", record.partition, "]@", record.offset)));
+  admitted_version = version;
+  return absl::OkStatus();
+}
+
 // The newest change decides, because the topics still hold records from before an upgrade.
-void Gateway::Impl::CheckConnectorVersion(const Change& c) {
+void Gateway::Impl::NoteConnectorVersion(const Change& c) {
   if (!options.checks_connector_version || replayed || c.source_time_us < newest_source_time_us) return;
   if (c.connector_version == connector_version) return;
   connector_version = c.connector_version;

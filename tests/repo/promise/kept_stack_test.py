@@ -24,7 +24,7 @@ ROLES = {
     "beneficiary-command": ("--consume_commands", "--publish_events", "--http_address=", "--grpc_address=",
                             f"--outcome_retention={kept.OUTCOME_RETENTION}"),
     "beneficiary-gateway": ("--gateway_only", "--bos=uk:bos", "--heartbeat_timeout=0s",  # no connector runs here
-                            "--kafka_connect=none"),
+                            "--kafka_connect=none", "--accept_connector_settings=debezium-3.2"),
     "beneficiary-query": ("--queries_only", "--compat_instance=uk"),
 }
 SENT = 20

@@ -105,14 +105,10 @@ class LiveGatewayKafkaTest : public ::testing::Test {
   }
 
   std::unique_ptr<GatewayProcess> StartProcess(const std::string& name, std::vector<std::string> flags = {}) {
-    std::vector<std::string> command = {BENEFICIARY,
-                                        "--gateway_only",
-                                        "--kafka_brokers=" + broker_.plain().bootstrap,
-                                        "--bos=uk:bos-uk",
-                                        "--kafka_connect=none",
-                                        "--admin_address=",
-                                        "--session_timeout=1s",
-                                        "--data_dir=" + directory_.path() + "/" + name};
+    std::vector<std::string> command = {
+        BENEFICIARY,        "--gateway_only",       "--kafka_brokers=" + broker_.plain().bootstrap,
+        "--bos=uk:bos-uk",  "--kafka_connect=none", "--accept_connector_settings=debezium-3.2",
+        "--admin_address=", "--session_timeout=1s", "--data_dir=" + directory_.path() + "/" + name};
     command.insert(command.end(), flags.begin(), flags.end());
     return std::make_unique<GatewayProcess>(command);
   }
@@ -269,7 +265,8 @@ TEST_F(LiveGatewayKafkaTest, TheOneProcessReadsLiveTopicsToo) {
   const std::uint16_t http = FreePort();
   const std::uint16_t admin = FreePort();
   GatewayProcess process({BENEFICIARY, "--kafka_brokers=" + broker_.plain().bootstrap, "--bos=uk:bos-uk",
-                          "--kafka_connect=none", absl::StrCat("--http_address=127.0.0.1:", http),
+                          "--kafka_connect=none", "--accept_connector_settings=debezium-3.2",
+                          absl::StrCat("--http_address=127.0.0.1:", http),
                           "--grpc_address=", absl::StrCat("--admin_address=127.0.0.1:", admin),
                           "--data_dir=" + directory_.path() + "/one"});
   // Every beneficiary that there is at the end is served.

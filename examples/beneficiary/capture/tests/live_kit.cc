@@ -253,6 +253,7 @@ absl::Status MortalKeyValue::Write(const store::WriteBatch& batch, store::Durabi
 absl::Status Instance::Start(int writes, MortalKeyValue::Death death) {
   live_.reset();
   capture::LiveGatewayOptions options = options_;
+  options.accept_connector_settings.emplace_back("debezium-3.2");  // it has recorded the fixtures
   options.open_rows = [this, writes,
                        death](const std::string& instance) -> absl::StatusOr<std::unique_ptr<store::KeyValue>> {
     std::unique_ptr<store::KeyValue>& kv = stores_[instance];

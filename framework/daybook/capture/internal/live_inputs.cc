@@ -116,6 +116,7 @@ absl::Status LiveInputs::OpenLane(const Source& source, TopicPublisher* publishe
   gateway.clock = options_.clock;
   gateway.replay_topic = ReplayTopic(source);
   gateway.checks_connector_version = true;
+  gateway.accept_connector_settings = options_.accept_connector_settings;
   cdc::CommandSink* sink = options_.sink;
   if (publisher != nullptr) {
     gateway.role = cdc::Role::kStandby;

@@ -12,6 +12,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
 #include "daybook/bus/memory/memory_bus.h"
@@ -193,7 +194,7 @@ class GainedSettingTest : public ::testing::Test, public cdc::CommandSink {
   }
   void Accept() {
     const std::string pause(live_->Readiness().message());
-    options_.accept_connector_settings = {pause.substr(pause.rfind('=') + 1)};
+    options_.accept_connector_settings = absl::StrSplit(pause.substr(pause.rfind('=') + 1), ',');
     Start();
   }
   void GainMask() {
@@ -210,10 +211,10 @@ class GainedSettingTest : public ::testing::Test, public cdc::CommandSink {
     done(absl::OkStatus());
     return absl::OkStatus();
   }
-  void Send(const std::string& table, const char* cells) {
+  void Send(const std::string& table, const char* cells, const char* version = "3.7.1.Final") {
     const std::string topic = "depot-uk.public." + table;
     const std::string value = absl::StrCat(R"({"op":"r","source":{"schema":"public","table":")", table,
-                                           R"("},"after":{"id":1,)", cells, "}}");
+                                           R"(","version":")", version, R"("},"after":{"id":1,)", cells, "}}");
     const bus::OutgoingRecord record = {.topic = topic, .key = R"({"id":1})", .value = value};
     EXPECT_TRUE(bus::SendAndWait(*bus_, "test", {&record, 1}, absl::Minutes(1)).ok());
   }
@@ -281,6 +282,25 @@ TEST_F(GainedSettingTest, ALossySettingPausesCaptureUntilItIsUndone) {
   }
   Send("address", R"("city":"Oslo")");
   EXPECT_TRUE(Await([&] { return HasSent("Oslo"); }));
+}
+
+TEST_F(GainedSettingTest, ARecordOfAnOldDebeziumStopsCaptureUntilItsVersionIsAccepted) {
+  StartAndAccept();
+  Send("address", R"("city":"Oslo")", "3.2.3.Final");
+  ASSERT_TRUE(Await([&] { return Says("Debezium 3.2.3.Final") || HasSent("Oslo"); }));
+  Start();
+  ASSERT_TRUE(Await([&] { return Says("Debezium 3.2.3.Final") || HasSent("Oslo"); }));
+  ASSERT_FALSE(HasSent("Oslo"));
+  Accept();
+  EXPECT_TRUE(Await([&] { return HasSent("Oslo") && Says("OK"); }));
+  Send("address", R"("city":"Bern")", "3.6.0.Final");
+  ASSERT_TRUE(Await([&] { return Says("Debezium 3.6.0.Final"); }));
+  Accept();
+  EXPECT_TRUE(Await([&] { return HasSent("Bern") && Says("OK"); }));
+  options_.accept_connector_settings.clear();
+  Start();
+  Send("address", R"("city":"Rome")");
+  EXPECT_TRUE(Await([&] { return HasSent("Rome") && Says("OK"); }));
 }
 
 TEST_F(GainedSettingTest, NothingIsReadBeforeTheFirstCheck) {

@@ -191,7 +191,8 @@ struct Gateway::Impl {
   void CountArrival(const Change& change, std::string_view row);
   absl::StatusOr<bool> HasItsKey(const Change& change);
   void CheckSettings(const Record& record, const Change& change);
-  void CheckConnectorVersion(const Change& change);
+  absl::Status AdmitConnector(const Record& record, const Change& c);
+  void NoteConnectorVersion(const Change& change);
   Cause CauseOf(const Change& change) const;
   absl::Status Replace(int table, std::string_view key, internal::StoredRow row, const Cause& cause);
   absl::Status MarkAbove(int table, std::string_view key, const std::vector<Value>& values, const Cause& cause);
@@ -310,6 +311,7 @@ struct Gateway::Impl {
   StringMap<std::set<Operation>> checked;  // by topic: of which operations a record was looked at for settings
   StringSet setting_problems;              // "topic setting" and the like, each of which is logged once
   std::string connector_version;           // of the newest change
+  std::string admitted_version;            // the last one that has passed its check
   Place place;                             // where the present record is
   std::uint64_t deleted_before = 0;        // Place::deleted_key of the record before it
   std::int64_t time_before = 0;            // its time stamp

@@ -99,13 +99,14 @@ TEST_F(ConnectorSettingsTest, VersionsAreComparedAsNumbers) {
   }
 }
 
-TEST_F(ConnectorSettingsTest, AConnectorThatCanLoseChangesIsAProblemUntilItIsUpgraded) {
+TEST_F(ConnectorSettingsTest, AnAcceptedConnectorThatCanLoseChangesIsAProblemUntilItIsUpgraded) {
   const auto from = [this](const std::string& version, int time_ms) {
     return make_.Raw("bos.public.owner", "{\"id\":1}",
                      absl::StrCat(R"({"after":{"id":1,"name":"Ann"},"op":"r","source":{"version":")", version,
                                   R"(","schema":"public","table":"owner","snapshot":"true","ts_ms":)", time_ms, "}}"));
   };
   options_.checks_connector_version = true;
+  options_.accept_connector_settings = {"debezium-3.2"};
   EXPECT_EQ(Ingest({from("3.2.3.Final", 10)}), absl::OkStatus());
   EXPECT_EQ(counters().setting_problems, 1u);
   EXPECT_EQ(Ingest({from("3.7.1.Final", 20)}), absl::OkStatus());
@@ -114,6 +115,7 @@ TEST_F(ConnectorSettingsTest, AConnectorThatCanLoseChangesIsAProblemUntilItIsUpg
   EXPECT_EQ(counters().setting_problems, 0u);
   EXPECT_EQ(Ingest({from("3.2.3.Final", 30)}), absl::OkStatus());
   EXPECT_EQ(counters().setting_problems, 1u);
+  EXPECT_THAT(Ingest({from("2.7.0.Final", 5)}).ToString(), ::testing::HasSubstr("=debezium-3.2,debezium-2.7"));
 }
 
 TEST_F(ConnectorSettingsTest, ADatabaseOfAnotherNameIsNoticedAlsoAfterARestart) {

@@ -63,9 +63,7 @@ absl::Status RocksEventStore::DeleteTags(const TagPositions& tags) {
     DAYBOOK_ASSIGN_OR_RETURN(const Position last, FindTag(tag));
     if (last != Position() && last <= position) deleted.emplace_hint(deleted.end(), tag, Position());
   }
-  if (deleted.empty()) return absl::OkStatus();
-  RunFiles files(*opened_.db, family(Family::kIndex), family(Family::kOutcomes), family(Family::kTags));
-  return files.IngestTags(deleted, absl::StrCat("stored-", ++tag_files_));
+  return IngestTags(deleted);
 }
 
 absl::Status RocksEventStore::DeleteSnapshots(StreamRevisions streams) {

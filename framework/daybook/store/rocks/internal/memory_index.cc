@@ -79,6 +79,20 @@ Position MemoryIndex::FindTag(std::string_view tag) const {
   return position == Position() && sealed_ != nullptr ? sealed_->FindTag(tag) : position;
 }
 
+TagPositions MemoryIndex::Tags() const {
+  std::vector<std::pair<std::string, Position>> tags;  // sorted without the lock
+  {
+    const absl::ReaderMutexLock lock(&mu_);
+    for (const MemoryRun* run : {static_cast<const MemoryRun*>(current_.get()), sealed_.get()}) {
+      if (run == nullptr) continue;
+      for (const auto& [tag, position] : run->tags()) tags.emplace_back(tag, position);
+    }
+  }
+  TagPositions sorted;
+  for (auto& [tag, position] : tags) sorted.emplace(std::move(tag), position);
+  return sorted;
+}
+
 std::size_t MemoryIndex::size() const {
   absl::ReaderMutexLock lock(&mu_);
   return current_->size();

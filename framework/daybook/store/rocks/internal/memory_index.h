@@ -57,6 +57,8 @@ class MemoryIndex {
 
   // The last event here that has this tag; 0 = there is none.
   Position FindTag(std::string_view tag) const;
+  // All tags here, each with its last event.
+  TagPositions Tags() const;
 
   // MemoryRun::size() of the run that is written to.
   std::size_t size() const;

@@ -74,6 +74,11 @@ class RocksEventStore : public EventStore {
   // Returns null if there is none. Precondition: called inside BetweenBatches.
   CommitBuffer* commit_buffer() const ABSL_NO_THREAD_SAFETY_ANALYSIS { return commit_buffer_.get(); }
 
+  // For tag_table.h.
+  TagPositions ReadRecentTags() const { return memory_->Tags(); }
+  absl::StatusOr<TagPositions> ReadStoredTags(std::string_view after, std::size_t limit) const;
+  absl::Status ReplaceTags(const TagPositions& tags, Position end);
+
   // For log_rewrite.h.
   absl::Status DeleteTags(const TagPositions& tags);
   absl::Status DeleteSnapshots(StreamRevisions streams);
@@ -137,6 +142,10 @@ class RocksEventStore : public EventStore {
   absl::Status EraseOutdatedTags(MemoryRun& run) const;
   // The last event with this tag that the table knows; 0 = it knows none.
   absl::StatusOr<Position> FindStoredTag(std::string_view tag) const;
+  absl::Status CheckTagRead(const rocksdb::Status& read) const;
+  absl::StatusOr<Position> ParseTagRow(std::string_view tag, std::string_view value) const;
+  // Writes rows of the table `tags`. Position 0 deletes one.
+  absl::Status IngestTags(const TagPositions& tags) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mu_);
 
   // Reads a row; nullopt if there is none.
   absl::StatusOr<std::optional<std::string>> Get(Family family, std::string_view key) const;
@@ -240,7 +249,7 @@ class RocksEventStore : public EventStore {
   std::string value_ ABSL_GUARDED_BY(write_mu_);
   std::string recent_key_ ABSL_GUARDED_BY(write_mu_);
   std::string recent_value_ ABSL_GUARDED_BY(write_mu_);
-  std::uint64_t tag_files_ ABSL_GUARDED_BY(write_mu_) = 0;  // that AddTags has written
+  std::uint64_t tag_files_ ABSL_GUARDED_BY(write_mu_) = 0;  // that IngestTags has written
 };
 
 }  // namespace daybook::store::internal

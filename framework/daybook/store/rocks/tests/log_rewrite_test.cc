@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/store/rocks/internal/tag_table.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/store/rocks/rocks_verification.h"
 #include "daybook/store/rocks/tests/crash_everywhere.h"
@@ -217,6 +218,35 @@ TEST(LogRewriteTest, ALogOfTheFirstReleaseIsRewritten) {
   EXPECT_THAT(FilesWith(data, path), IsEmpty());
   store.reset();
   EXPECT_THAT(FaultsOf(path), IsEmpty());
+}
+
+TEST(LogRewriteTest, TagsAreListedFromMemoryAndInPagesFromTheTable) {
+  Rig rig;
+  ASSERT_EQ(Fill(rig), absl::OkStatus());
+  const TagPositions::value_type first = {"kept", Position(kSecretAt + 1)};
+  const TagPositions::value_type second = {SecretTag(), Position(kSecretAt)};
+  EXPECT_THAT(internal::ReadRecentTags(rig.store()), ElementsAre(first, second));
+  ASSERT_EQ(rig.store().IngestAll(), absl::OkStatus());
+  EXPECT_THAT(internal::ReadStoredTags(rig.store(), "", 1).value(), ElementsAre(first));
+  EXPECT_THAT(internal::ReadStoredTags(rig.store(), "kept", 2).value(), ElementsAre(second));
+}
+
+TEST(LogRewriteCrashTest, TagsAreReplacedAtomically) {
+  CrashEverywhere([](const Crash& crash) {
+    Rig rig;
+    EXPECT_EQ(Fill(rig), absl::OkStatus());
+    rig.faults().PowerOffAfter(crash.steps);
+    const TagPositions tags = {{SecretTag(), Position()}, {"kept", Position(kSecretAt)}};
+    const bool is_done = internal::ReplaceTags(rig.store(), tags, rig.store().DurableWatermark()).ok();
+    rig.CutPower(crash.left, crash.seed);
+    const absl::Status opened = rig.Open();
+    EXPECT_EQ(opened, absl::OkStatus());
+    if (!opened.ok()) return true;
+    const bool is_replaced = is_done || rig.store().FindTag(SecretTag()).value() == Position();
+    EXPECT_EQ(rig.store().FindTag(SecretTag()).value(), Position(is_replaced ? 0 : kSecretAt));
+    EXPECT_EQ(rig.store().FindTag("kept").value(), Position(is_replaced ? kSecretAt : kSecretAt + 1));
+    return is_done;
+  });
 }
 
 // Returns whether the erasure ended before the crash.

@@ -45,7 +45,7 @@ daybook_module(app
           internal/engine/model_gates.cc internal/engine/log_readers.cc
           internal/upgrade/fold_record.cc internal/upgrade/fold_sample.cc internal/upgrade/fold_watch.cc
           internal/upgrade/late_checks.cc internal/upgrade/log_sample.cc internal/upgrade/placement_guard.cc
-          internal/upgrade/check_progress.cc internal/upgrade/tag_check.cc
+          internal/upgrade/check_progress.cc internal/upgrade/tag_check.cc internal/upgrade/tag_watch.cc
           internal/upgrade/plan_upgrade.cc internal/upgrade/upgrade_check.cc
           internal/engine/local_log.cc internal/engine/log_backend.cc internal/engine/remote_log.cc
           internal/engine/replicated_log.cc internal/engine/stored_log.cc internal/engine/engine_core.cc

@@ -17,6 +17,7 @@
 #include "absl/strings/str_split.h"
 #include "daybook/base/log.h"
 #include "daybook/base/strings.h"
+#include "daybook/runtime/internal/tag_notes.h"
 
 namespace daybook::runtime {
 namespace {
@@ -37,9 +38,13 @@ struct Tagged {
   WriterEpoch epoch;
 };
 
+std::string NoteNameOf(std::string_view category, std::string_view suffix) {
+  return absl::StrCat("daybook.tags/", ToAbsl(category), ToAbsl(suffix));
+}
+
 // As if it was the position of an input: "1234 7 acme.v1.Opened" is position 1234, epoch 7 and one type.
 store::InputPosition NoteOf(const Tagged& tagged, std::string_view suffix) {
-  store::InputPosition note = {absl::StrCat("daybook.tags/", tagged.category->category, ToAbsl(suffix)),
+  store::InputPosition note = {NoteNameOf(tagged.category->category, suffix),
                                absl::StrCat(tagged.position.value(), " ", tagged.epoch.value())};
   for (const std::string& type : tagged.category->types) absl::StrAppend(&note.value, " ", type);
   return note;
@@ -49,7 +54,7 @@ store::InputPosition NoteOf(const Tagged& tagged, std::string_view suffix) {
 absl::StatusOr<Tagged> ReadNote(store::EventStore& store, const TaggedCategory& category, std::string_view suffix) {
   Tagged tagged = {&category, Position(), WriterEpoch()};
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> note,
-                           store.FindInputPosition(NoteOf(tagged, suffix).source));
+                           store.FindInputPosition(NoteNameOf(category.category, suffix)));
   const std::vector<std::string> words = absl::StrSplit(note.value_or(""), ' ');
   const auto is_named = [&words](const std::string& type) {
     return std::find(words.begin(), words.end(), type) != words.end();
@@ -178,6 +183,14 @@ absl::StatusOr<WriterEpoch> TagStoredEvents(store::EventStore& store, const std:
   for (Tagged& one : tagged) one = {one.category, end, epoch};
   DAYBOOK_RETURN_IF_ERROR(store.Append(NotesOf(epoch, tagged, kOfLog)).status());
   return epoch;
+}
+
+absl::Status internal::ForgetTagNote(store::EventStore& store, WriterEpoch epoch, std::string_view category) {
+  store::Batch batch;
+  batch.epoch = epoch;
+  const store::InputPosition& blank = batch.inputs.emplace_back(NoteNameOf(category, kOfLog), "0 0");
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> note, store.FindInputPosition(blank.source));
+  return note.value_or(blank.value) == blank.value ? absl::OkStatus() : store.Append(batch).status();
 }
 
 std::function<absl::Status(store::EventStore&, CommitPoint&, WriterEpoch)> TagAtTakeover(

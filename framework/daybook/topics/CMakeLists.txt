@@ -45,7 +45,7 @@ if(DAYBOOK_BUILD_TESTS)
                                    tests/cluster_probes_test.cc tests/damaged_directory_test.cc tests/recovery_test.cc
                                    tests/cluster_backup_test.cc tests/split_test.cc tests/partial_processes_test.cc
                                    tests/journal_retention_test.cc tests/second_release_test.cc
-                                   tests/service_topics_test.cc
+                                   tests/service_topics_test.cc tests/changed_tags_test.cc
     DEPS daybook::topics daybook::cluster daybook::http_testing daybook::testing daybook::testing_bus
          daybook::topic_source daybook_test_proto daybook_tool_parts
     SLOW *SplitTest.*:ClusterBackup*:ClusterRecovery*:*DamagedDirectory*:Journal*:MovedFiles*:PartialProcesses*)

@@ -468,10 +468,9 @@ TEST_F(VersioningTest, ATagLeadsToThePartThatHasIt) {
 
   AggregateOptions dropping;
   dropping.upcasters.Drop<pb::ContactChanged>().Drop<pb::Viewed>();
-  EXPECT_THAT(Open(AppOf<Contact>(dropping)),
-              HasSubstr("ContactChanged is dropped, but decisions still find its tags"));
+  EXPECT_THAT(Open(AppOf<Contact>(dropping)), HasSubstr("ContactChanged is dropped, which would remove its tags"));
   ASSERT_EQ(Open(AppOf<Contact>(dropping), {kContactChanged}), "");
-  EXPECT_THAT(holder("a@x"), HasSubstr("loses one of its tags"));
+  EXPECT_TRUE(testing::Eventually([&] { return holder("a@x").empty(); }));
 }
 
 TEST_F(VersioningTest, AProcessTakesOnePartEvenOfAnEventThatWasAlreadyListed) {

@@ -1,8 +1,10 @@
+#include <fstream>
 #include <optional>
 #include <string>
 #include <variant>
 
 #include "absl/strings/match.h"
+#include "daybook/app/internal/upgrade/fold_record.h"
 #include "daybook/app/verify.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/erasure/internal/stream_search.h"
@@ -47,6 +49,24 @@ TEST_F(SweepTest, RemovesOnlyTheEarlierValuesOfTheErasedStream) {
   EXPECT_TRUE(Admit("a", kName));  // its tag is gone
   Stop();
   EXPECT_THAT(app::Verify(PatientApp(), settings().data_dir).value().findings, IsEmpty());
+}
+
+TEST_F(SweepTest, ANewBuildTakesNoTagOfAnErasedStreamForADifference) {
+  const auto expect_no_difference = [&] {
+    Stop();
+    std::ofstream(settings().data_dir + "/folds") << "sampled another\n";
+    Start();
+    const auto record = [&] { return app::internal::FoldRecord::Read(settings().data_dir); };
+    ASSERT_TRUE(testing::Eventually([&] { return record().sampled_by.size() > 7; }));
+    EXPECT_THAT(record().corrected_by, IsEmpty());
+  };
+  Start();
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
+  expect_no_difference();
+  SweepNow();
+  expect_no_difference();
+  EXPECT_THAT(Traces(), IsEmpty());
 }
 
 TEST_F(SweepTest, WaitsForTheSecondTableOfARebuild) {
@@ -509,7 +529,9 @@ TEST_F(ProcessErasureTest, ARemovedManagerIsReportedUntilItReturnsTurnedOff) {
   ASSERT_TRUE(Admit("a", kName));
   ASSERT_EQ(Api("DELETE", "/patients/a/stay").status / 100, 2);
   AwaitEnd("mailing/a");
+  settings().accept_schema_changes = {"mailing"};
   Start(MailingApp<process::Saga<Farewell>>());
+  settings().accept_schema_changes.clear();
   Forget("a");
   EXPECT_TRUE(testing::Eventually([&] { return SweepNow().pending() == 0; }));
   EXPECT_THAT(Report().DebugString(), HasSubstr("process manager mailing, which was removed"));

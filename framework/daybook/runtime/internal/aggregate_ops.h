@@ -141,7 +141,7 @@ class AggregateOps {
   virtual absl::Status ParseState(std::string_view bytes, StateBox& state) const = 0;
   // Decodes one event and folds it in. kNotFound: unknown type; kDataLoss: damaged; kInternal: Evolve threw.
   virtual absl::Status Fold(std::string_view type, std::string_view data, StateBox& state) const = 0;
-  // Decodes an event with this tag. Of a split event, it returns the last part with the tag; null if none has it.
+  // Decodes an event, or the last part of a split event that has the tag. Returns null if TagsOf does not return it.
   // Errors as Fold.
   using MessagePointer = std::unique_ptr<google::protobuf::Message>;
   virtual absl::StatusOr<MessagePointer> DecodeTagged(const store::EventView& event, std::string_view tag) const = 0;
@@ -186,6 +186,8 @@ class OpsRegistry {
   mutable std::atomic<std::uint64_t> corrections = 0;
   // While stored events are known to lack tags, no decision may look one up.
   mutable std::atomic<bool> lacks_tags = false;
+  // A look-up sets and notifies it when a stored tag leads to an event for which TagsOf does not return that tag.
+  mutable std::atomic<bool> has_surplus_tag = false;
   // Refuses the streams that no command may use. It may be empty, and is set before the first command.
   mutable std::function<absl::Status(const StreamId&)> check_stream;
 
@@ -285,10 +287,8 @@ class TypedOps final : public AggregateOps {
     Event event;
     DAYBOOK_RETURN_IF_ERROR(codec_.DecodeEach(stored.type, stored.data, event, [&](std::uint32_t /*part*/) {
       return GuardUserCode("TagsOf", [&] {
-        if (codec_.upcasters().IsSplit(stored.type)) {
-          const std::vector<std::string> tags = daybook::internal::TagsOf<A>(event);
-          if (std::find(tags.begin(), tags.end(), tag) == tags.end()) return;
-        }
+        const std::vector<std::string> tags = daybook::internal::TagsOf<A>(event);
+        if (std::find(tags.begin(), tags.end(), tag) == tags.end()) return;
         found.reset(MessageIn(event)->New());
         found->CopyFrom(*MessageIn(event));
       });

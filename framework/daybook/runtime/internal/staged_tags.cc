@@ -11,6 +11,15 @@
 #include "daybook/codec/internal/personal_data.h"
 
 namespace daybook::runtime::internal {
+namespace {
+
+absl::Status TagsAreRebuilt() {
+  const absl::Status refusal =
+      absl::UnavailableError("The index of unique values is being rebuilt. Nothing was written; try again later.");
+  return WithRetryAfter(WithReason(refusal, "CATCHING_UP"), absl::Seconds(1));
+}
+
+}  // namespace
 
 void StagedTags::Forget(std::uint64_t durable_chunk) {
   for (; !order_.empty() && order_.front().first <= durable_chunk; order_.pop_front()) {
@@ -42,11 +51,7 @@ std::optional<TaggedEvent> StagedTags::Last(std::string_view tag) const {
 }
 
 absl::StatusOr<std::optional<TaggedEvent>> StagedTags::FindStored(std::string_view tag) const {
-  if (aggregates_->lacks_tags.load(std::memory_order_acquire)) {
-    const absl::Status refusal =
-        absl::UnavailableError("The index of unique values is being rebuilt. Nothing was written; try again later.");
-    return WithRetryAfter(WithReason(refusal, "CATCHING_UP"), absl::Seconds(1));
-  }
+  if (aggregates_->lacks_tags.load(std::memory_order_acquire)) return TagsAreRebuilt();
   DAYBOOK_ASSIGN_OR_RETURN(const Position position, store_.FindTag(tag));
   if (position == Position()) return std::nullopt;
   // Not ReadAll, which is for the whole rest of the log.
@@ -62,27 +67,28 @@ absl::StatusOr<std::optional<TaggedEvent>> StagedTags::FindStored(std::string_vi
   const store::EventView& event = events.front();
   DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata metadata, codec::DecodeEnvelope(event.envelope));
   TaggedEvent tagged = {*stream, std::string(event.type), position, std::string(event.data), metadata.recorded_at};
-  const absl::Status upcast = ops == nullptr ? absl::OkStatus() : Upcast(*ops, event, tag, tagged);
-  if (!upcast.ok()) return FoldError(upcast, absl::StrCat("the tagged event at position ", position.value()));
+  if (ops == nullptr) return tagged;
+  const absl::StatusOr<AggregateOps::MessagePointer> message = ops->DecodeTagged(event, tag);
+  if (!message.ok())
+    return FoldError(message.status(), absl::StrCat("the tagged event at position ", position.value()));
+  if (*message == nullptr) {
+    // The index does not have the tag's previous event, and reporting none could give out a taken value.
+    aggregates_->has_surplus_tag = true;
+    aggregates_->has_surplus_tag.notify_all();
+    return TagsAreRebuilt();
+  }
+  Show(**message, tagged);
   return tagged;
 }
 
-absl::Status StagedTags::Upcast(const AggregateOps& ops, const store::EventView& event, std::string_view tag,
-                                TaggedEvent& tagged) const {
-  DAYBOOK_ASSIGN_OR_RETURN(const AggregateOps::MessagePointer message, ops.DecodeTagged(event, tag));
-  if (message == nullptr) {
-    // The index does not have the tag's previous event, and reporting none could give out a taken value.
-    return absl::InternalError(absl::StrCat("the upcaster of ", ToAbsl(event.type),
-                                            " loses one of its tags; upcast it to an event that has the tag"));
-  }
-  tagged.type = message->GetTypeName();
-  tagged.data = codec::SerializeDeterministically(*message);
+void StagedTags::Show(google::protobuf::Message& message, TaggedEvent& tagged) const {
+  tagged.type = message.GetTypeName();
+  tagged.data = codec::SerializeDeterministically(message);
   // Until the next sweep, the log still has erased values, which a decision could copy into a new event.
-  if (options_.check_values && codec::internal::ErasePersonalFields(*message) &&
+  if (options_.check_values && codec::internal::ErasePersonalFields(message) &&
       !options_.check_values(tagged.stream).ok()) {
-    tagged.data = codec::SerializeDeterministically(*message);
+    tagged.data = codec::SerializeDeterministically(message);
   }
-  return absl::OkStatus();
 }
 
 }  // namespace daybook::runtime::internal

@@ -51,9 +51,8 @@ class StagedTags final : public TaggedEvents {
   };
 
   absl::StatusOr<std::optional<TaggedEvent>> FindStored(std::string_view tag) const;
-  // Replaces the type and data of `tagged` with those that a decision sees today.
-  absl::Status Upcast(const AggregateOps& ops, const store::EventView& event, std::string_view tag,
-                      TaggedEvent& tagged) const;
+  // Replaces the type and data of `tagged` with those of `message`, from which it removes erased values.
+  void Show(google::protobuf::Message& message, TaggedEvent& tagged) const;
 
   const PartitionOptions& options_;
   store::EventStore& store_;

@@ -73,7 +73,7 @@ TEST_F(UpcastTagsTest, AStoredEventIsFoundWithItsCurrentType) {
   codec::Upcasters upcasters;
   upcasters.Rename("daybook_test.v1.Opened", "daybook_test.v1.Between");
   upcasters.AddRaw("daybook_test.v1.Between", "daybook_test.v1.Deposited",
-                   [](std::string_view /*old*/) { return std::string(); });
+                   [](std::string_view /*old*/) { return Deposit(0, "ada").SerializeAsString(); });
   Executor<Upcast> own(*partition_, {.upcasters = upcasters});
   Executor<Asking> other(*partition_);
   const daybook_test::v1::Withdraw ask;

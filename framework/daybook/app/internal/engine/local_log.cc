@@ -10,6 +10,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/runtime/internal/tag_notes.h"
 #include "daybook/runtime/partition_set.h"
 #include "daybook/runtime/standing_partition.h"
 #include "daybook/runtime/stored_tags.h"
@@ -137,6 +138,9 @@ class LocalLog final : public StoredLog {
     CommandGate::Logs claimed;
     for (const auto& log : opened_.events) {
       DAYBOOK_ASSIGN_OR_RETURN(const WriterEpoch epoch, runtime::TagStoredEvents(*log, tagged));
+      for (const AggregatePart& aggregate : parts.aggregates) {
+        if (!aggregate.tags) DAYBOOK_RETURN_IF_ERROR(runtime::internal::ForgetTagNote(*log, epoch, aggregate.category));
+      }
       claimed.push_back({log.get(), epoch});
     }
     if (options.is_gated) {  // the gate resumes the history, and records the ends of the logs

@@ -65,8 +65,9 @@ std::vector<SchemaChange> ChangesOf(const v1::StoredType& type, const std::vecto
     return {{type.type(), absl::StrCat("can no longer be read. Keep it in ", owner, ", or add an upcaster"), true}};
   }
   if (now->current_types().empty() && previous != nullptr && previous->has_tags()) {
-    return {
-        {type.type(), "is dropped, but decisions still find its tags. Upcast it to an event with these tags", true}};
+    return {{type.type(),
+             "is dropped, which would remove its tags and free their values. Upcast it to an event with these tags",
+             true}};
   }
   std::vector<const google::protobuf::Descriptor*> earlier;
   for (std::size_t i = writer; i + 1 < versions.size(); ++i) {

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/internal/startup/model_rebuilds.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -19,8 +19,7 @@ namespace {
 // Until the sample has compared the snapshots with this program, a shorter stream is cheap enough to replay.
 constexpr std::uint64_t kUnsampledSnapshotRevisionMin = 100;
 
-// The names of passes in the FoldRecord.
-constexpr char kTagRepairPass[] = "tag repair";
+// Starts the names of the passes over external models in the FoldRecord.
 constexpr char kExternalPassPrefix[] = "external ";
 
 }  // namespace
@@ -37,15 +36,8 @@ FoldWatch::FoldWatch(const ServiceParts& parts, Engine& engine, std::string prog
     if (engine.has_external_events()) continue;
     folds_[aggregate.category] = ModelsFolding(parts, aggregate.category);
     if (is_new_build_) ops->snapshot_revision_min = kUnsampledSnapshotRevisionMin;
-    if (aggregate.tags) registry_ = ops->registry;
+    if (!tags_) tags_.emplace(engine, *ops->registry, progress_, std::bind_front(&FoldWatch::NoteRebuild, this));
   }
-  if (registry_ == nullptr) return;
-  registry_->lacks_tags =
-      is_new_build_ && record.progress.contains(kTagRepairPass) && !progress_.IsFinished(kTagRepairPass);
-  const LogReader::Progress repair = [registry = registry_](const ErasingEvent& /*event*/) {
-    return registry->lacks_tags ? absl::UnavailableError("the tags are being rebuilt") : absl::OkStatus();
-  };
-  EngineCore::Of(engine).readers().push_back({"tag repair", [repair] { return repair; }});
 }
 
 absl::Status FoldWatch::Check(Pacer& pacer) {
@@ -58,9 +50,10 @@ absl::Status FoldWatch::Check(Pacer& pacer) {
     if (!has_sampled_) all = progress_.Change([](FoldRecord& record) { record.sampled_by.clear(); });
     if (!has_sampled_) DAYBOOK_RETURN_IF_ERROR(CheckSamples(pacer));
     has_sampled_ = true;
-    all.Update(CheckAllTags(pacer));
+    if (tags_) all.Update(tags_->CheckMissing(pacer));
     all.Update(CheckAllRows(pacer));
     all.Update(CheckAllSnapshots(pacer));
+    if (tags_) all.Update(tags_->CheckSurplus(pacer));  // last, because no look-up uses such a tag
     DAYBOOK_RETURN_IF_ERROR(all);
     Log(LogLevel::kInfo, "this build has been compared with all stored data");
   }
@@ -71,18 +64,17 @@ absl::Status FoldWatch::Check(Pacer& pacer) {
   });
 }
 
+void FoldWatch::RepairTagsAfterLookUps(const std::stop_token& stop) {
+  if (tags_) tags_->RepairAfterLookUps(stop);
+}
+
 bool FoldWatch::IsCorrected(const std::string& category) const {
   FoldRecord record = progress_.record();
   return record.corrected_by[category] == program_ && !record.is_unversioned;
 }
 
 absl::Status FoldWatch::CheckSamples(Pacer& pacer) {
-  if (registry_ != nullptr && registry_->lacks_tags)
-    DAYBOOK_RETURN_IF_ERROR(CorrectTags("the tags, as the last start has begun to", pacer.stop()));
-  for (const TagCheck& tags : TagChecks()) {
-    DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, tags.CompareSample());
-    DAYBOOK_RETURN_IF_ERROR(CorrectTags(difference, pacer.stop()));
-  }
+  if (tags_) DAYBOOK_RETURN_IF_ERROR(tags_->CheckSample(pacer));
   for (const AggregatePart& aggregate : engine_.aggregates()) {
     if (!folds_.contains(aggregate.category)) continue;
     if (!IsCorrected(aggregate.category)) {
@@ -93,27 +85,6 @@ absl::Status FoldWatch::CheckSamples(Pacer& pacer) {
     engine_.commander(aggregate.category).ops()->snapshot_revision_min = 0;
   }
   return engine_.has_external_events() ? absl::OkStatus() : engine_.CheckPartitions();
-}
-
-std::vector<TagCheck> FoldWatch::TagChecks() const {
-  std::vector<TagCheck> checks;
-  EngineCore& core = EngineCore::Of(engine_);
-  for (PartitionId one; registry_ != nullptr && one.value() < engine_.partitions().size(); one = one.Next()) {
-    if (core.backend().IsLocal(one)) checks.push_back({engine_.aggregates(), engine_.log(one), core.raw_log(one)});
-  }
-  return checks;
-}
-
-absl::Status FoldWatch::CheckAllTags(Pacer& pacer) {
-  if (registry_ != nullptr && registry_->lacks_tags) return CorrectTags("the tags, after an error", pacer.stop());
-  const std::vector<TagCheck> checks = TagChecks();
-  for (std::size_t i = 0; i < checks.size() && !progress_.IsFinished(kTagRepairPass); ++i) {
-    const auto check = [&](Position after) { return checks[i].ComparePage(after); };
-    const std::string pass = absl::StrCat("tags ", i, " of ", checks.size());
-    DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, progress_.Continue(pass, checks[i].log, pacer, check));
-    DAYBOOK_RETURN_IF_ERROR(CorrectTags(difference, pacer.stop()));
-  }
-  return absl::OkStatus();
 }
 
 absl::Status FoldWatch::CheckAllRows(Pacer& pacer) {
@@ -237,20 +208,6 @@ absl::Status FoldWatch::CorrectStates(const std::string& category, const std::st
         {{"projection", model}, {"error", marked.ToString()}});
   }
   return absl::OkStatus();
-}
-
-absl::Status FoldWatch::CorrectTags(const std::string& difference, const std::stop_token& stop) {
-  if (difference.empty()) return absl::OkStatus();
-  registry_->lacks_tags = true;
-  NoteRebuild(difference);
-  DAYBOOK_RETURN_IF_ERROR(progress_.Change([this](FoldRecord& record) {
-    record.corrected_by[kTagsEntry] = program_;
-    record.progress[kTagRepairPass] = 0;
-  }));
-  for (const TagCheck& tags : TagChecks())
-    DAYBOOK_RETURN_IF_ERROR(tags.Repair(stop));  // unpaced, because commands wait
-  registry_->lacks_tags = false;
-  return progress_.Finish(kTagRepairPass);
 }
 
 void FoldWatch::NoteRebuild(const std::string& difference) {

@@ -2,6 +2,7 @@
 #define DAYBOOK_APP_INTERNAL_UPGRADE_FOLD_WATCH_H_
 
 #include <map>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -14,7 +15,7 @@
 #include "daybook/app/internal/upgrade/check_progress.h"
 #include "daybook/app/internal/upgrade/fold_sample.h"
 #include "daybook/app/internal/upgrade/pacer.h"
-#include "daybook/app/internal/upgrade/tag_check.h"
+#include "daybook/app/internal/upgrade/tag_watch.h"
 
 namespace daybook::app::internal {
 
@@ -23,8 +24,8 @@ namespace daybook::app::internal {
 // difference is handled like a raised version, once per build. A query service compares its own rows, and leaves the
 // external models to the command side, which writes them.
 //
-// Thread safety: one thread for Check, and one for CheckExternalModels; the other methods from any. The engine
-// outlives it.
+// Thread safety: one thread each for Check, CheckExternalModels and RepairTagsAfterLookUps; the other methods from any.
+// The engine outlives it.
 class FoldWatch {
  public:
   // Applies the recorded corrections, so create it before any state is loaded. `program` identifies the build.
@@ -36,25 +37,24 @@ class FoldWatch {
   absl::Status Check(Pacer& pacer);
   // Compares the external models that ask for it. They do so again after a restore of their database.
   absl::Status CheckExternalModels(Pacer& pacer);
+  // As TagWatch::RepairAfterLookUps.
+  void RepairTagsAfterLookUps(const std::stop_token& stop);
   // Describes the differences, and what cannot be compared; "" if there is nothing to say.
   std::string report() const ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
   bool IsCorrected(const std::string& category) const;
   FoldSample SampleOf(const AggregatePart& aggregate, const std::vector<std::string>& models, Pacer& pacer) const;
-  std::vector<TagCheck> TagChecks() const;
 
   absl::Status CheckSamples(Pacer& pacer);
-  absl::Status CheckAllTags(Pacer& pacer);
   absl::Status CheckAllRows(Pacer& pacer);
   absl::Status CheckAllSnapshots(Pacer& pacer);
   absl::Status CheckExternal(const std::string& model, const std::string& category, Pacer& pacer);
   absl::StatusOr<std::string> FindInSample(const FoldSample& sample, const std::stop_token& stop) const;
   absl::StatusOr<std::string> FindInAllStreams(const FoldSample& sample, const std::string& pass, Pacer& pacer);
 
-  // These do nothing if `difference` is empty.
+  // Does nothing if `difference` is empty.
   absl::Status CorrectStates(const std::string& category, const std::string& difference);
-  absl::Status CorrectTags(const std::string& difference, const std::stop_token& stop);
   void NoteRebuild(const std::string& difference) ABSL_LOCKS_EXCLUDED(mu_);
   // Replaces what report() says about `subject`.
   void Note(const std::string& subject, const std::string& text) ABSL_LOCKS_EXCLUDED(mu_);
@@ -64,8 +64,8 @@ class FoldWatch {
   CheckProgress progress_;
   // Constant after construction.
   bool is_new_build_ = false;
-  std::map<std::string, std::vector<std::string>> folds_;     // the categories, with the embedded models that fold them
-  const runtime::internal::OpsRegistry* registry_ = nullptr;  // null if this process stores no tags
+  std::map<std::string, std::vector<std::string>> folds_;  // the categories, with the embedded models that fold them
+  std::optional<TagWatch> tags_;                           // unless this process stores no events
   // Only Check uses it.
   bool has_sampled_ = false;
 

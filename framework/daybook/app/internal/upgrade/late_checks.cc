@@ -39,6 +39,10 @@ void LateChecks::Start() {
   const bool is_new_build = folds_ && folds_->is_new_build();
   start_deadline_ = MonotonicNow() + kStartDelayMax;
   thread_ = daybook::internal::StartThread("late-checks", [this](const std::stop_token& stop) { Run(stop); });
+  if (folds_ && !engine_.has_external_events()) {
+    tag_thread_ = daybook::internal::StartThread(
+        "tag-repair", [this](const std::stop_token& stop) { folds_->RepairTagsAfterLookUps(stop); });
+  }
   const auto is_external = [this](const std::string& model) { return engine_.models().External(model) != nullptr; };
   const bool has_external =
       folds_ && !engine_.has_external_events() && std::ranges::any_of(engine_.models().Names(), is_external);
@@ -95,7 +99,9 @@ void LateChecks::RunExternal(const std::stop_token& stop) {
 
 void LateChecks::Stop() {
   external_thread_.request_stop();
+  tag_thread_.request_stop();
   thread_ = {};
+  tag_thread_ = {};
   external_thread_ = {};
 }
 

@@ -43,6 +43,7 @@ class LateChecks {
   daybook::internal::Waker has_tried_;
   daybook::internal::Waker has_checked_external_;
   std::jthread thread_;
+  std::jthread tag_thread_;       // look-ups must not wait for a paced pass
   std::jthread external_thread_;  // a database that is down must not hold up the other checks
 };
 

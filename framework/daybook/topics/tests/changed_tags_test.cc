@@ -1,0 +1,186 @@
+// A release's TagsOf no longer returns tags that are stored.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <fstream>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "daybook/app/app.h"
+#include "daybook/app/internal/upgrade/fold_record.h"
+#include "daybook/app/internal/upgrade/log_sample.h"
+#include "daybook/app/internal/upgrade/tag_check.h"
+#include "daybook/base/reason.h"
+#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/runtime/tests/account.h"
+#include "daybook/runtime/tests/named_releases.h"
+#include "daybook/store/rocks/rocks_event_store.h"
+#include "daybook/testing/eventually.h"
+#include "daybook/testing/temporary_directory.h"
+#include "daybook/topics/tests/cluster_instance.h"
+
+namespace daybook::topics::changed_tags_test {
+namespace {
+
+namespace pb = runtime::pb;
+using runtime::Named;
+
+// The variables stand for the code of a release.
+struct Owned : Named {
+  static inline bool tags_claims = true;
+  static inline bool tags_releases = true;
+
+  static std::vector<std::string> TagsOf(const pb::Opened& event) {
+    return tags_claims ? Named::TagsOf(event) : std::vector<std::string>();
+  }
+  static std::vector<std::string> TagsOf(const pb::Deposited& event) {
+    return tags_releases ? Named::TagsOf(event) : std::vector<std::string>();
+  }
+};
+
+class ChangedTagsTest : public ::testing::Test {
+ protected:
+  void SetUp() override { Owned::tags_claims = Owned::tags_releases = true; }
+
+  // Without ForgetBuild, it takes the data for its own, and checks nothing.
+  template <class A = Owned>
+  void Start() {
+    engine_.reset();
+    App app({.name = "owners", .about = "Owners.", .version = "1"});
+    app.Add<A>();
+    app::EngineOptions options = bus_ == nullptr ? app::EngineOptions() : ClusterInstanceOptions(*bus_, 1);
+    options.data_dir = data_;
+    engine_ = app.Open(std::move(options)).value();
+    ASSERT_TRUE(testing::Eventually([&] { return app::internal::FoldRecord::Read(data_).sampled_by.size() > 7; }));
+  }
+  void ForgetBuild() {
+    engine_.reset();
+    std::ofstream(data_ + "/folds") << "sampled another\n";
+  }
+
+  // Returns the reason of the refusal or rejection, or "".
+  std::string Do(const Owned::Command& command) {
+    const auto outcome = engine_->executor<Owned>().ExecuteAndWait(absl::StrCat(++key_), command, {});
+    if (!outcome.ok())
+      return ReasonOf(outcome.status()).empty() ? outcome.status().ToString() : ReasonOf(outcome.status());
+    return outcome->rejection ? outcome->rejection->reason : "";
+  }
+  std::string Claim(const std::string& owner) {
+    std::string reason;
+    EXPECT_TRUE(testing::Eventually([&] { return (reason = Do(runtime::Open(owner))) != "CATCHING_UP"; }));
+    return reason;
+  }
+  Position Find(const std::string& owner) { return engine_->log(PartitionId()).FindTag(Named::TagOf(owner)).value(); }
+
+  // Leaves a claim of "ada" at position 1, and its release more than a page later.
+  void ClaimAndRelease() {
+    ASSERT_EQ(Do(runtime::Open("ada")), "");
+    for (std::uint64_t i = 0; i < app::internal::kLogPageEvents; ++i) {
+      engine_->executor<Owned>().Execute("other", runtime::Deposit(0, absl::StrCat(i)), {}, [](const auto&) {});
+    }
+    ASSERT_EQ(Do(runtime::Deposit(0, "ada")), "");
+    ASSERT_GT(Find("ada").value(), app::internal::kLogPageEvents);
+  }
+
+  const testing::TemporaryDirectory directory_;
+  std::string data_ = directory_.path() + "/data";
+  std::shared_ptr<bus::Bus> bus_;
+  std::unique_ptr<app::Engine> engine_;
+  int key_ = 0;
+};
+
+TEST_F(ChangedTagsTest, TheCheckRemovesASurplusTag) {
+  Start();
+  ASSERT_EQ(Do(runtime::Open("ada")), "");
+  ASSERT_EQ(Do(runtime::Deposit(0, "eve")), "");
+  ForgetBuild();
+  Owned::tags_claims = false;
+  Start();
+  EXPECT_EQ(Find("ada"), Position());
+  EXPECT_EQ(Find("eve"), Position(2));
+  EXPECT_EQ(Do(runtime::Open("ada")), "");
+}
+
+TEST_F(ChangedTagsTest, ASurplusTagGoesBackToItsPreviousEvent) {
+  Start();
+  ClaimAndRelease();
+  ForgetBuild();
+  Owned::tags_releases = false;
+  Start();
+  EXPECT_EQ(Find("ada"), Position(1));
+  EXPECT_EQ(Find("0"), Position());
+  EXPECT_EQ(Find("999"), Position());
+  EXPECT_EQ(Do(runtime::Open("ada")), "OWNER_TAKEN");
+}
+
+// As after the restore of a backup that was taken during the repair.
+TEST_F(ChangedTagsTest, ALookUpRefusesASurplusTagThatTheCheckHasNotSeenAndHasItRepaired) {
+  Start();
+  ClaimAndRelease();
+  ASSERT_EQ(Do(runtime::Open("eve")), "");
+  engine_.reset();
+  Owned::tags_releases = false;
+  Start();
+  EXPECT_EQ(Do(runtime::Open("eve")), "OWNER_TAKEN");
+  EXPECT_EQ(Do(runtime::Open("ada")), "CATCHING_UP");
+  EXPECT_EQ(Claim("ada"), "OWNER_TAKEN");
+}
+
+TEST_F(ChangedTagsTest, AnAggregateLosesItsLastTagsOfAndGetsItBack) {
+  Start();
+  ASSERT_EQ(Do(runtime::Open("ada")), "");
+  ForgetBuild();
+  Start<runtime::Unnamed>();
+  EXPECT_EQ(Find("ada"), Position());
+  Start();
+  EXPECT_EQ(Do(runtime::Open("ada")), "OWNER_TAKEN");
+}
+
+TEST_F(ChangedTagsTest, AReplicaThatIsBuiltFromTheJournalLosesItsSurplusTags) {
+  bus_ = bus::NewMemoryBus();
+  Start();
+  ASSERT_EQ(Claim("ada"), "");
+  engine_.reset();
+  Owned::tags_claims = false;
+  data_ = directory_.path() + "/second";
+  Start();
+  EXPECT_EQ(Find("ada"), Position());
+  EXPECT_EQ(Claim("ada"), "");
+}
+
+// Each step of a repair is checked alone, because a kill may follow it.
+TEST_F(ChangedTagsTest, ARepairRemovesNoTagTooEarlyAndNoneThatItCannotJudge) {
+  const auto log = store::OpenRocksEventStore({.path = data_}).value();
+  const auto append = [&](const char* category, const std::string& type, const std::string& data, const char* tag) {
+    store::Batch batch;
+    batch.appends.push_back({StreamId(category, "1"), store::ExpectedRevision::Any(), {{type, "", data, {tag}}}});
+    ASSERT_TRUE(log->Append(batch).ok());
+  };
+  pb::Opened opened;
+  opened.set_owner("ada");
+  append("named", codec::TypeName<pb::Opened>(), opened.SerializeAsString(), "owner:ada");
+  append("named", codec::TypeName<pb::Deposited>(), "", "owner:ada");
+  append("named", codec::TypeName<pb::Deposited>(), "", "owner:eve");
+  append("named", "later.v1.Claimed", "", "of a later release");
+  append("other", codec::TypeName<pb::Deposited>(), "", "of another program");
+  Owned::tags_releases = false;
+  App app({.name = "owners", .about = "Owners.", .version = "1"});
+  app.Add<Owned>();
+  const app::internal::TagCheck check = {app.aggregates(), *log, *log};
+  ASSERT_EQ(check.Retag({}), absl::OkStatus());
+  EXPECT_EQ(log->FindTag("owner:ada").value(), Position(1));
+  append("named", codec::TypeName<pb::Deposited>(), "", "owner:ada");  // from a leader of the previous release
+  ASSERT_EQ(check.RemoveSurplus({}), absl::OkStatus());
+  EXPECT_EQ(log->FindTag("owner:ada").value(), Position(6));
+  EXPECT_EQ(log->FindTag("owner:eve").value(), Position());
+  EXPECT_EQ(log->FindTag("of a later release").value(), Position(4));
+  EXPECT_EQ(log->FindTag("of another program").value(), Position(5));
+}
+
+}  // namespace
+}  // namespace daybook::topics::changed_tags_test

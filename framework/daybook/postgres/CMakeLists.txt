@@ -6,7 +6,8 @@ daybook_module(postgres
           internal/partition_sync.cc internal/query_pool.cc internal/state_table.cc internal/translator.cc
           internal/state_rows.cc internal/value.cc internal/writer.cc internal/writer_release.cc
           internal/writer_watch.cc internal/fold_record.cc internal/model_rebuild.cc internal/schema.cc
-          internal/sweep_check.cc internal/row_security.cc internal/witnesses.cc
+          internal/sweep_check.cc internal/row_security.cc internal/statement_check.cc
+          internal/statement_hashes.cc
   PUBLIC daybook::app
   PRIVATE PostgreSQL::PostgreSQL absl::cleanup absl::cord absl::synchronization)
 set_source_files_properties(settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -77,15 +77,6 @@ class TablesTest(Case):
         service.deposit("b", 2)
         self.assertEqual(self.sql("SELECT cents FROM wallet ORDER BY id"), "3\n4")
 
-    def test_a_new_field_adds_a_column_and_a_removed_one_is_cleared(self):
-        service = self.start()
-        for wallet in "ab":
-            service.send(wallet, "describe", {"details": {"user": "Ann"}})
-        service.stop()
-        self.sql('ALTER TABLE wallet RENAME "user" TO old; ALTER TABLE wallet ADD own int; UPDATE wallet SET own = 7')
-        self.start().deposit("a", 1)
-        self.assertEqual(self.sql('SELECT id, "user", old, own FROM wallet ORDER BY 1'), "a|Ann||7\nb||Ann|7")
-
     def test_a_changed_type_stops_the_model_until_it_is_rebuilt(self):
         self.start().wait_caught_up().stop()
         self.sql("ALTER TABLE wallet ALTER cents TYPE text")
@@ -202,17 +193,77 @@ class UpgradeTest(Case):
         self.server.sql(restore)
         wait_for(lambda: service.cents("a") == 10, "another sample finds the difference")
 
-    def test_other_statements_rebuild_once(self):
+    def assert_compared(self, *flags):
+        """Runs a new build, which compares all statements and finds no difference."""
         self.use_another_build()
-        self.assert_release(5, 0)
-        self.use_another_build()
-        self.sql("UPDATE wallets_totals_v1.daybook_folds SET value = value || '00000' WHERE name LIKE 'witness %'; "
-                 "UPDATE entry SET cents = 50")
-        service = self.start("--partitions=2")
-        wait_for(lambda: service.rebuilds() == 1, "the difference is found")
-        self.wait_total(service, 5)
+        self.sql("DELETE FROM wallets_totals_v1.daybook_folds WHERE name LIKE 'compared %'")
+        service = self.start("--partitions=2", *flags)
+        rest = ("SELECT (SELECT sum(split_part(mark, ':', 1)::bigint) FROM wallets_totals_v1.daybook_checkpoints) - "
+                "sum(value::bigint) FROM wallets_totals_v1.daybook_folds WHERE name LIKE 'compared %'")
+        wait_for(lambda: service.rebuilds() or self.sql(rest) == "0", "all events are compared")
         service.stop()
+        self.assertEqual(service.rebuilds(), 0)
+
+    def assert_rebuilt_for(self, total, *flags):
+        service = self.start("--partitions=2", *flags)
+        self.wait_total(service, total)
+        service.stop()
+        self.assertEqual(service.rebuilds(), 1)
+
+    def test_other_statements_rebuild_once(self):
+        service = self.start("--partitions=2")
+        for wallet, cents in (("a-long", 0), ("a", 777), ("a-long", 0)):  # no sample has the event in the middle
+            service.deposit(wallet, cents)
+        service.stop()
+        self.use_another_build()
+        self.assert_rebuilt_for(5 + 2 * 777, "--bonus")
+        self.assert_release(5 + 777, 0, "--bonus")
+        self.assert_compared("--bonus")
+
+    def test_a_rollback_finds_the_statements_that_the_other_build_has_added(self):
         self.assert_release(5, 0)
+        self.use_another_build()
+        service = self.start("--partitions=2", "--bonus")
+        service.deposit("a", 777)
+        service.stop()
+        self.binary = Case.binary
+        self.assert_rebuilt_for(5 + 777)
+
+    def test_events_without_hashes_are_adopted_so_that_a_later_change_is_found(self):
+        service = self.start("--partitions=2")
+        service.deposit("a", 777)
+        service.stop()
+        self.sql("DROP TABLE IF EXISTS wallets_totals_v1.daybook_hashes")
+        self.assert_compared()
+        self.use_another_build()
+        self.assert_rebuilt_for(5 + 2 * 777, "--bonus")
+
+    def test_erased_and_parked_events_are_no_difference(self):
+        service = self.start("--partitions=2", "--erasure_sweep=24h")
+        service.send("b", "describe", {"details": {"nickName": "+Marker"}})
+        service.send("b", "forget")
+        service.deposit("throws", 1)
+        service.deposit("c", TOO_LARGE)
+        service.stop()
+        self.assert_compared("--erasure_sweep=24h")
+
+    def test_a_new_field_adds_a_column_and_a_removed_one_rebuilds(self):
+        self.sql("ALTER TABLE wallet DROP xmin_; DELETE FROM daybook_folds WHERE value LIKE 'xmin %'")
+        self.assert_release(5, 0)
+        self.assertEqual(self.sql("SELECT xmin_ FROM wallet"), "0")
+        self.sql("ALTER TABLE wallet ADD old int")
+        for comment, rebuilds in (("Our own", 0), ("Added by a query service of Daybook", 0), ("Written by Daybook", 1)):
+            self.sql(f"COMMENT ON COLUMN wallet.old IS '{comment}'")
+            service = self.start("--partitions=2")
+            service.deposit("a", 1)
+            service.stop()
+            self.assertEqual(service.rebuilds(), rebuilds)
+        self.assertEqual(self.sql("SELECT cents, to_jsonb(wallet) ? 'old' FROM wallet"), "8|f")
+
+    def test_a_dropped_column_is_rebuilt(self):
+        self.sql("ALTER TABLE wallet DROP xmin_")
+        self.assert_release(5, 1)
+        self.assertEqual(self.sql("SELECT xmin_ FROM wallet"), str(DETAILS["xmin"]))
 
     def test_another_schema_is_refused(self):
         self.sql("UPDATE wallets_totals_v1.daybook_folds SET value = 'other' WHERE name = 'schema'")

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <type_traits>
 #include <variant>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -27,6 +28,7 @@
 DAYBOOK_FLAG(int, release, "Test", 1, "0 has no tables, 1 has totals.v1, 2 adds totals.v2, and 3 has only that");
 DAYBOOK_FLAG(bool, doubles, "Test", false, "Evolve counts each deposit twice");
 DAYBOOK_FLAG(bool, raised, "Test", false, "the fold version is higher");
+DAYBOOK_FLAG(bool, bonus, "Test", false, "totals.v1 counts a deposit of 777 cents twice");
 DAYBOOK_FLAG(bool, grouped, "Test", false, "all wallets have the same placement");
 DAYBOOK_FLAG(bool, view, "Test", false, "the table of balances has a view");
 DAYBOOK_FLAG(std::string, reader, "Test", "", "adds a reader of Trail: embedded, postgres or outbox");
@@ -61,7 +63,8 @@ struct Wallet {
     return message;
   }
 
-  static Decision Decide(const State&, const v1::Deposit& deposit, const Context&) {
+  static Decision Decide(const State&, const v1::Deposit& deposit, const Context& context) {
+    if (context.stream.key().ends_with("-long")) return Decision(std::vector<Event>(3000, v1::Described()));
     return Emit(Of<v1::Deposited>(deposit.cents()));
   }
   static Decision Decide(const State&, const v1::Pay& pay, const Context& context) {
@@ -106,9 +109,11 @@ struct Totals {
   static constexpr std::string_view kSchema = R"(
       CREATE TABLE entry (id text, revision bigint, cents integer);
       CREATE TABLE total AS SELECT 0::bigint AS cents, 0::bigint AS deposits)";
+  static inline bool has_bonus = false;
 
   static void On(const daybook::Recorded<v1::Deposited>& deposit, Sql& sql) {
     if (deposit.stream.key() == "throws") throw std::runtime_error("as requested");
+    if (has_bonus && deposit.event.cents() == 777) sql.Execute("UPDATE total SET cents = cents + 777");
     sql.Execute("UPDATE total SET cents = cents + $1, deposits = deposits + 1", deposit.event.cents());
     sql.Execute("INSERT INTO entry VALUES ($1, $2, $3)", deposit.stream.key(), deposit.revision.value(),
                 deposit.event.cents());
@@ -266,6 +271,7 @@ static int Main(int argc, char** argv) {
   if (has("--doubles")) Wallet::factor = 2;
   if (has("--raised")) Wallet::kFoldVersion = 1;
   Wallet::is_grouped = has("--grouped");
+  Totals::has_bonus = has("--bonus");
   Trail::is_faulty = has("--faulty");
 
   daybook::App app({.name = "wallets", .about = "Wallets, for tests.", .version = "0.1.0"});

@@ -98,7 +98,7 @@ class PausedTables final : public projection::internal::ExternalModel {
     return waiting();
   }
   void ReadRows(projection::internal::RowsHandler read) const override { read(waiting()); }
-  absl::Status SampleOnce(absl::FunctionRef<absl::Status(const std::string&)> /*sample*/) override {
+  absl::Status CompareWithBuild(CompareStates /*compare*/, absl::FunctionRef<absl::Status()> /*pause*/) override {
     return absl::OkStatus();
   }
   void Release(projection::Unpark /*how*/, std::optional<std::string> /*key*/,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/build_id.h"
 #include "daybook/base/hash.h"
@@ -24,6 +25,10 @@ constexpr char kSampleDone[] = "done";
 
 std::string OwnBuild() { return "build " + app::BuildId(); }
 std::string OwnSample() { return "sample " + app::BuildId(); }
+
+std::string OwnProgress(PartitionId partition) {
+  return absl::StrCat("compared ", app::BuildId(), " ", partition.value());
+}
 
 std::string Lookup(const Entries& entries, const std::string& name) {
   const auto found = entries.find(name);
@@ -152,8 +157,7 @@ absl::StatusOr<FoldRecord> FoldRecord::Read(Connection& database, const Schema& 
   record.table_ = schema.quoted + "." + Quote(kTable);
   record.exists_ = schema.CanRead(kTable);
   if (!record.exists_) return record;
-  DAYBOOK_ASSIGN_OR_RETURN(const Result rows, database.Query("SELECT name, value FROM " + record.table_ +
-                                                             " WHERE name NOT LIKE 'witness %'"));
+  DAYBOOK_ASSIGN_OR_RETURN(const Result rows, database.Query("SELECT name, value FROM " + record.table_));
   for (int row = 0; row < rows.rows(); ++row) record.entries_.emplace(rows.text(row, 0), rows.text(row, 1));
   return record;
 }
@@ -163,13 +167,29 @@ bool FoldRecord::has_changed() const { return entries_.contains("changed"); }
 bool FoldRecord::was_rebuilt() const { return has_changed() || !Under(entries_, "rebuilt").empty(); }
 
 absl::StatusOr<std::optional<Difference>> FoldRecord::Compare(Connection& database, const Tables& tables) const {
-  if (exists_) return CompareEntries(entries_, DescribeTables(tables));
+  using enum Difference::Kind;
+  if (auto known = exists_ ? CompareEntries(entries_, DescribeTables(tables)) : std::nullopt) return known;
+  std::optional<Difference> removed;
   for (const StateTable* const table : tables) {
-    DAYBOOK_ASSIGN_OR_RETURN(const std::string why, table->FindChangedColumn(database));
-    if (!why.empty())
-      return std::optional(Difference{.kind = Difference::Kind::kColumns, .why = why, .is_urgent = true});
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string changed, exists_ ? std::string() : table->FindChangedColumn(database));
+    if (!changed.empty()) return std::optional(Difference{.kind = kColumns, .why = changed, .is_urgent = true});
+    DAYBOOK_ASSIGN_OR_RETURN(const StateTable::Layout layout, table->ReadLayout(database));
+    if (!layout.misfit.empty()) continue;  // Migrate reports it
+    const std::string& category = table->aggregate().category;
+    for (const Column& column : layout.unwritten) {
+      if (!entries_.contains(
+              absl::StrCat("member ", Lookup(entries_, "state " + category), " ", column.field->number())))
+        continue;  // its field is new
+      const std::string why = absl::StrCat("the column ", column.name, " of ", category, " was dropped");
+      return std::optional(Difference{.kind = kColumns, .why = why, .is_urgent = true});
+    }
+    if (layout.retired.empty()) continue;
+    removed = {
+        .kind = kColumns,
+        .why = absl::StrCat("this program has no field for the column ", layout.retired.front(), " of ", category),
+        .concerns_readers = false};
   }
-  return std::optional<Difference>();
+  return removed;
 }
 
 absl::Status FoldRecord::Store(Connection& database, const Entries& entries) {
@@ -252,6 +272,20 @@ absl::StatusOr<bool> FoldRecord::BeginSample(Connection& database) const {
 absl::Status FoldRecord::FinishSample(Connection& database) const {
   return database.Query("UPDATE " + table_ + " SET value = $2 WHERE name = $1", OwnSample(), std::string(kSampleDone))
       .status();
+}
+
+Position FoldRecord::ComparedUpTo(PartitionId partition) const {
+  std::uint64_t position = 0;
+  return Position(absl::SimpleAtoi(Lookup(entries_, OwnProgress(partition)), &position) ? position : 0);
+}
+
+absl::Status FoldRecord::NoteCompared(Connection& database, PartitionId partition, Position old, Position next) const {
+  const std::string name = OwnProgress(partition);
+  if (old == Position())
+    return database.Query("INSERT INTO " + table_ + " VALUES ($1, $2) ON CONFLICT DO NOTHING", name, next.value())
+        .status();
+  const std::string update = "UPDATE " + table_ + " SET value = $3 WHERE name = $1 AND value = $2";
+  return database.Query(update, name, old.value(), next.value()).status();
 }
 
 absl::StatusOr<std::string> FoldRecord::Claim(Connection& database) const {

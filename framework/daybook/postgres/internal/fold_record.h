@@ -23,7 +23,8 @@ struct Difference {
 
   Kind kind;
   std::string why;
-  bool is_urgent = false;  // the rebuild does not wait for the instances of another release to stop
+  bool is_urgent = false;        // the rebuild does not wait for the instances of another release to stop
+  bool concerns_readers = true;  // otherwise a query service can still use the tables
 };
 
 // A copy of the table daybook_folds, which says what has written a read model's states
@@ -41,7 +42,7 @@ class FoldRecord {
   bool has_changed() const;
   // Returns whether earlier tables may have had other rows at the same revisions.
   bool was_rebuilt() const;
-  // Only reads. Added and removed fields are no difference. Without a record, it examines the tables themselves.
+  // Only reads. An added field is no difference. Without a record, it examines the rows themselves.
   absl::StatusOr<std::optional<Difference>> Compare(Connection& database, const Tables& tables) const;
 
   // Adds this program's folds and fields, and creates the table if it may. Precondition: there is no difference.
@@ -63,6 +64,11 @@ class FoldRecord {
   // the tables were restored in between.
   absl::StatusOr<bool> BeginSample(Connection& database) const;
   absl::Status FinishSample(Connection& database) const;
+
+  // Returns up to which position this build has compared a partition's statements.
+  Position ComparedUpTo(PartitionId partition) const;
+  // Needs no transaction. It has no effect unless that position is still `old`.
+  absl::Status NoteCompared(Connection& database, PartitionId partition, Position old, Position next) const;
 
   // These need no transaction. A program that differs claims the tables, and any that does not rejects the claim.
   // Claim returns the same text for as long as nobody does so.

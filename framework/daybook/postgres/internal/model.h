@@ -23,6 +23,7 @@
 #include "daybook/postgres/internal/fold_record.h"
 #include "daybook/postgres/internal/partition_sync.h"
 #include "daybook/postgres/internal/row_security.h"
+#include "daybook/postgres/internal/statement_check.h"
 #include "daybook/postgres/internal/translator.h"
 #include "daybook/postgres/internal/writer_watch.h"
 #include "daybook/projection/internal/external_model.h"
@@ -61,7 +62,7 @@ class Model final : public projection::internal::ExternalModel {
   absl::StatusOr<std::vector<projection::ParkedMessage>> OldestParked(const projection::ParkedKey& key) const override;
   absl::StatusOr<bool> HasOtherState(const StreamId& stream, const projection::internal::Refold& refold) const override;
   absl::Status RebuildWrong(const std::string& category, const std::string& program) override;
-  absl::Status SampleOnce(absl::FunctionRef<absl::Status(const std::string&)> sample) override;
+  absl::Status CompareWithBuild(CompareStates compare, absl::FunctionRef<absl::Status()> pause) override;
   void Release(projection::Unpark how, std::optional<std::string> key, projection::UnparkedHandler done) override;
   void Serve(absl::Duration timeout, projection::ReachedHandler done) override;
   void RemoveVersion(projection::ReachedHandler done) override;
@@ -104,6 +105,10 @@ class Model final : public projection::internal::ExternalModel {
 
   // These are in model_rebuild.cc.
   const StateTable* TableOf(std::string_view category) const;
+  // The parts of CompareWithBuild.
+  absl::Status CompareStatements(absl::StatusOr<std::string> (StatementCheck::*compare)() const,
+                                 absl::FunctionRef<absl::Status()> pause);
+  absl::Status CompareStatesOnce(CompareStates compare);
   // Like RebuildWrong, but also without a table of this category.
   absl::Status MarkWrong(const std::string& category, const std::string& program);
   // Returns the programs that have corrected the folds of its states, by category, as the data directory records them.
@@ -135,11 +140,12 @@ class Model final : public projection::internal::ExternalModel {
   std::atomic<bool> was_rebuilt_ = false;
   std::atomic<Rows> rows_ = Rows::kUnchecked;
   std::atomic<bool> needs_sample_ = false;
+  std::atomic<bool> has_uncompared_statements_ = false;
   std::atomic<bool> is_marked_wrong_ = false;     // and Run has not seen that yet
   std::atomic<std::int64_t> advanced_at_ms_ = 0;  // monotonic: when Run last wrote a batch, or found no work
   WriterWatch watch_;
 
-  // Only the sampling thread uses it. HasOtherState keeps it for the next stream, and SampleOnce closes it.
+  // Only the sampling thread uses it. HasOtherState keeps it for the next stream, and CompareWithBuild closes it.
   mutable std::optional<Connection> sample_database_;
 
   // Only Run's thread uses these.

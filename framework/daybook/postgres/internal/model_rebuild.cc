@@ -67,24 +67,51 @@ absl::Status Model::MarkWrong(const std::string& category, const std::string& pr
   return WithAdvice(options_.catalog.Change(database, mark));
 }
 
-absl::Status Model::SampleOnce(absl::FunctionRef<absl::Status(const std::string&)> sample) {
+absl::Status Model::CompareWithBuild(CompareStates compare, absl::FunctionRef<absl::Status()> pause) {
   sample_database_.reset();
   if (rows_ == Rows::kUnchecked) return absl::UnavailableError("the tables have not been compared with the log yet");
-  if (!needs_sample_ || rows_ != Rows::kComparable) return absl::OkStatus();
+  if (rows_ != Rows::kComparable) return absl::OkStatus();
+  if (!has_uncompared_statements_.exchange(false)) return CompareStatesOnce(compare);
+  absl::Status compared = CompareStatements(&StatementCheck::CompareSample, pause);
+  if (compared.ok()) compared = CompareStatesOnce(compare);
+  if (compared.ok()) compared = CompareStatements(&StatementCheck::CompareRest, pause);
+  if (!compared.ok()) has_uncompared_statements_ = true;
+  return compared;
+}
+
+absl::Status Model::CompareStatements(absl::StatusOr<std::string> (StatementCheck::*compare)() const,
+                                      absl::FunctionRef<absl::Status()> pause) {
+  const std::string program = app::internal::ProgramId();
+  std::string changed;
+  {  // MarkWrong opens a connection of its own
+    DAYBOOK_ASSIGN_OR_RETURN(Connection database,
+                             Connection::OpenBriefly(options_.database, {kCheckName}, kCheckSilenceMax));
+    DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, schema_));
+    DAYBOOK_ASSIGN_OR_RETURN(const FoldRecord record, FoldRecord::Read(database, schema));
+    if (!record.exists() || record.WasMarkedBy(program)) return absl::OkStatus();
+    const auto pause_or_end = [&] {
+      DAYBOOK_RETURN_IF_ERROR(pause());
+      return rows_ == Rows::kUnused ? absl::UnavailableError("the tables are not in use") : absl::OkStatus();
+    };
+    const StatementCheck check = {engine_, *translator_, checkpoints_, record, database, pause_or_end};
+    DAYBOOK_ASSIGN_OR_RETURN(changed, (check.*compare)());
+  }
+  return changed.empty() ? absl::OkStatus() : MarkWrong(changed, program);
+}
+
+absl::Status Model::CompareStatesOnce(CompareStates compare) {
+  if (!needs_sample_) return absl::OkStatus();
   const auto connect = [this] { return Connection::OpenBriefly(options_.database, {kCheckName}, kCheckSilenceMax); };
   FoldRecord record;
-  std::string changed;  // the category of an event with other statements
-  {                     // the sample opens a connection of its own
+  {  // the comparison opens a connection of its own
     DAYBOOK_ASSIGN_OR_RETURN(Connection database, connect());
     DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, schema_));
     DAYBOOK_ASSIGN_OR_RETURN(record, FoldRecord::Read(database, schema));
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_begun, record.BeginSample(database));
     if (!has_begun) return absl::OkStatus();
-    DAYBOOK_ASSIGN_OR_RETURN(changed, translator_->FindOtherStatements(database));
   }
-  if (!changed.empty()) DAYBOOK_RETURN_IF_ERROR(MarkWrong(changed, app::internal::ProgramId()));
   for (const StateTable* const table : translator_->tables())
-    DAYBOOK_RETURN_IF_ERROR(sample(table->aggregate().category));
+    DAYBOOK_RETURN_IF_ERROR(compare(table->aggregate().category));
   sample_database_.reset();
   if (rows_ != Rows::kComparable) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(Connection database, connect());

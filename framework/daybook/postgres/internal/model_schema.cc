@@ -19,6 +19,7 @@ absl::Status Model::Prepare(Connection& database) {
   served_generation_ = difference_ ? 0 : generation_;
   has_served_ = has_served_ || !difference_;
   rows_ = Rows::kUnchecked;
+  has_uncompared_statements_ = true;  // another build may have written since the last session or term
   is_prepared_ = true;
   versions_due_ = absl::ZeroDuration();
   checkpoints_due_ = absl::ZeroDuration();
@@ -73,6 +74,7 @@ absl::Status Model::OpenTables(Connection& database, const Schema& schema) {
   if (is_same && difference_ && difference_->kind == Difference::Kind::kErasure) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(record_, FoldRecord::Read(database, schema));
   DAYBOOK_ASSIGN_OR_RETURN(difference_, record_.Compare(database, translator_->tables()));
+  if (difference_ && !difference_->concerns_readers && engine_.has_external_events()) difference_.reset();
   const absl::Status has_same_sql = record_.CheckSchemaSql(schema, options_.definition);
   if (difference_ && !has_same_sql.ok()) difference_->kind = Difference::Kind::kColumns;  // so that kSchema runs again
   if (difference_) return absl::OkStatus();
@@ -82,16 +84,19 @@ absl::Status Model::OpenTables(Connection& database, const Schema& schema) {
     return RepeatCorrections(database, stored);
   }
   // A query service writes no rows, but its handlers need their columns.
-  for (StateTable* const table : translator_->tables()) DAYBOOK_RETURN_IF_ERROR(table->Migrate(database));
+  for (StateTable* const table : translator_->tables())
+    DAYBOOK_RETURN_IF_ERROR(table->Migrate(database, StateTable::Use::kRead));
   return absl::OkStatus();
 }
 
 absl::Status Model::JoinTables(Connection& database) {
-  for (StateTable* const table : translator_->tables()) DAYBOOK_RETURN_IF_ERROR(table->Migrate(database));
+  for (StateTable* const table : translator_->tables())
+    DAYBOOK_RETURN_IF_ERROR(table->Migrate(database, StateTable::Use::kWrite));
   DAYBOOK_ASSIGN_OR_RETURN(const Schema schema, Schema::Read(database, schema_));
   DAYBOOK_RETURN_IF_ERROR(sweeps_.Prepare(database, schema));
   DAYBOOK_ASSIGN_OR_RETURN(record_, FoldRecord::Read(database, schema));
   DAYBOOK_RETURN_IF_ERROR(record_.Join(database, schema, translator_->tables()));
+  DAYBOOK_RETURN_IF_ERROR(translator_->hashes().Prepare(database, schema));
   return engine_.has_external_events() ? absl::OkStatus() : record_.AddWriter(database, options_.definition);
 }
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/postgres/sql.h"
@@ -18,6 +17,8 @@ namespace {
 constexpr std::size_t kOwnColumns = 3;
 // This comment tells the column of a removed field from one that a user has added.
 constexpr char kFieldComment[] = "Written by Daybook";
+// A query service that is upgraded first adds its columns with this one, so that the writers do not take them for that.
+constexpr char kReaderComment[] = "Added by a query service of Daybook";
 
 // The bytes decide for NaN, and the differencer for the contents of an Any.
 bool AreEqual(const google::protobuf::Message& one, const google::protobuf::Message& other) {
@@ -43,6 +44,7 @@ StateTable::StateTable(std::string_view schema, const app::internal::AggregatePa
   for (const Column& column : columns_) {
     arrays_.emplace_back(column.type == "text" ? Array::Form::kBinaryText : Array::Form::kText);
   }
+  upsert_sql_ = UpsertSql();
   AppendBigEndian64(fingerprint_, runtime::internal::StateFingerprint(codec::SchemaFingerprint(*empty_.GetDescriptor()),
                                                                       aggregate.fold_version, aggregate.upcasters));
 }
@@ -52,11 +54,12 @@ absl::Status StateTable::Create(Connection& database) const {
                          " (id text PRIMARY KEY, version bigint NOT NULL, daybook_state bytea)");
 }
 
-absl::Status StateTable::AddColumn(Connection& database, const Column& column) const {
+absl::Status StateTable::AddColumn(Connection& database, const Column& column, Use use) const {
   const Value initial = FieldValue(empty_, *column.field);  // a zero value, so it has no quotes
-  return database.Script(absl::StrCat("ALTER TABLE ", name_, " ADD ", Quote(column.name), " ", column.type,
-                                      initial ? " DEFAULT '" + *initial + "'" : "", "; COMMENT ON COLUMN ", name_, ".",
-                                      Quote(column.name), " IS '", kFieldComment, "'"));
+  return database.Script(absl::StrCat("ALTER TABLE ", name_, " ADD IF NOT EXISTS ", Quote(column.name), " ",
+                                      column.type, initial ? " DEFAULT '" + *initial + "'" : "", "; COMMENT ON COLUMN ",
+                                      name_, ".", Quote(column.name), " IS '",
+                                      use == Use::kWrite ? kFieldComment : kReaderComment, "'"));
 }
 
 absl::StatusOr<StateTable::Layout> StateTable::ReadLayout(Connection& database) const {
@@ -65,37 +68,37 @@ absl::StatusOr<StateTable::Layout> StateTable::ReadLayout(Connection& database) 
       database.Query("SELECT attname, format_type(atttypid, atttypmod), col_description(attrelid, attnum) "
                      "FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped",
                      name_));
-  Layout layout = {columns_, {}, stored.rows() == 0 ? "the table " + name_ + " is missing" : ""};
+  Layout layout = {columns_, {}, {}, stored.rows() == 0 ? "the table " + name_ + " is missing" : ""};
+  for (const Column& column : columns_) layout.missing.push_back(column.name);
   for (int row = 0; row < stored.rows(); ++row) {
     const std::string name(stored.text(row, 0));
     const std::string type(stored.text(row, 1));
-    const auto column = std::ranges::find(layout.missing, name, &Column::name);
-    if (column != layout.missing.end()) {
-      if (column->type != type) {
-        layout.misfit =
-            absl::StrCat("the column ", name, " of ", name_, " is ", type, ", but its field needs ", column->type);
-      }
-      layout.missing.erase(column);
-    } else if (stored.text(row, 2) == kFieldComment) {
-      layout.retired.push_back({name, type});
+    const auto column = std::ranges::find(layout.unwritten, name, &Column::name);
+    if (column == layout.unwritten.end()) {
+      if (stored.text(row, 2) == kFieldComment) layout.retired.push_back(name);
+      continue;
     }
+    if (column->type != type) {
+      layout.misfit =
+          absl::StrCat("the column ", name, " of ", name_, " is ", type, ", but its field needs ", column->type);
+    }
+    std::erase(layout.missing, name);
+    if (stored.text(row, 2) != kReaderComment) layout.unwritten.erase(column);
   }
   return layout;
 }
 
-absl::Status StateTable::Migrate(Connection& database) {
+absl::Status StateTable::Migrate(Connection& database, Use use) const {
   DAYBOOK_ASSIGN_OR_RETURN(const Layout layout, ReadLayout(database));
   if (!layout.misfit.empty()) return absl::FailedPreconditionError(layout.misfit);
-  for (const Column& column : layout.retired) {
-    Log(LogLevel::kWarning, "the state has no field for this column, so each written row loses its value",
-        {{"table", name_}, {"column", column.name}});
+  for (const Column& column : layout.unwritten) {
+    if (use == Use::kWrite || std::ranges::contains(layout.missing, column.name))
+      DAYBOOK_RETURN_IF_ERROR(AddColumn(database, column, use));
   }
-  for (const Column& column : layout.missing) DAYBOOK_RETURN_IF_ERROR(AddColumn(database, column));
-  upsert_sql_ = UpsertSql(layout.retired);
   return absl::OkStatus();
 }
 
-std::string StateTable::UpsertSql(const std::vector<Column>& retired) const {
+std::string StateTable::UpsertSql() const {
   std::string names = "id, version, daybook_state";
   std::string arrays = "unnest($1::text[]), unnest($2::bigint[]), unnest($3::bytea[])";
   std::string updates = "version = excluded.version, daybook_state = excluded.daybook_state";
@@ -105,8 +108,6 @@ std::string StateTable::UpsertSql(const std::vector<Column>& retired) const {
     absl::StrAppend(&arrays, ", unnest($", kOwnColumns + i + 1, "::", columns_[i].type, "[])");
     absl::StrAppend(&updates, ", ", name, " = excluded.", name);
   }
-  // Otherwise such a column would keep its value through an erasure.
-  for (const Column& column : retired) absl::StrAppend(&updates, ", ", Quote(column.name), " = DEFAULT");
   return absl::StrCat("INSERT INTO ", name_, " AS stored (", names, ") SELECT ", arrays,
                       " ON CONFLICT (id) DO UPDATE SET ", updates);
 }
@@ -171,12 +172,7 @@ absl::StatusOr<std::string> StateTable::FindChangedColumn(Connection& database) 
   if (!layout.misfit.empty()) return layout.misfit;
   std::string select = "SELECT daybook_state";
   for (const Column& column : columns_) {
-    if (std::ranges::count(layout.missing, column.name, &Column::name) == 0) {
-      absl::StrAppend(&select, ", ", Quote(column.name));
-    } else if (const auto old = std::ranges::find(layout.retired, column.type, &Column::type);
-               old != layout.retired.end()) {
-      return absl::StrCat("the column ", old->name, " of ", name_, " may have been renamed to ", column.name);
-    }
+    if (!std::ranges::contains(layout.missing, column.name)) absl::StrAppend(&select, ", ", Quote(column.name));
   }
   // The serialized state has numbers where the columns have names. Release 0.4.0 left the fold out of the fingerprint.
   std::string without_fold;

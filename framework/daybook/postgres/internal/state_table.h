@@ -24,6 +24,15 @@ namespace daybook::postgres::internal {
 // than replaying even a short stream. Thread safety: one thread at a time; const methods from any thread.
 class StateTable {
  public:
+  // How the stored columns differ from the state's fields.
+  struct Layout {
+    std::vector<Column> unwritten;     // they are missing, or only a query service has added them
+    std::vector<std::string> missing;  // those of them that do not exist
+    std::vector<std::string> retired;  // Daybook has written them, and the state has no such fields
+    std::string misfit;                // why adding columns is not enough, or ""
+  };
+  enum class Use : std::uint8_t { kWrite, kRead };
+
   // The aggregate outlives it. kInvalidArgument: a field's name cannot be used.
   static absl::StatusOr<std::unique_ptr<StateTable>> Make(std::string_view schema,
                                                           const app::internal::AggregatePart& aggregate);
@@ -32,8 +41,9 @@ class StateTable {
 
   // Creates the table without the fields' columns.
   absl::Status Create(Connection& database) const;
-  // Adds missing columns. Call it before TakeUpsert. kFailedPrecondition: there is no table, or a type differs.
-  absl::Status Migrate(Connection& database);
+  // Adds missing columns. kFailedPrecondition: there is no table, or a type differs.
+  absl::Status Migrate(Connection& database, Use use) const;
+  absl::StatusOr<Layout> ReadLayout(Connection& database) const;
 
   // Precondition: the key was not added since the last TakeUpsert.
   void AddRow(std::string_view key, Revision revision, const google::protobuf::Message& state);
@@ -53,19 +63,12 @@ class StateTable {
   absl::StatusOr<std::string> FindChangedColumn(Connection& database) const;
 
  private:
-  struct Layout {
-    std::vector<Column> missing;
-    std::vector<Column> retired;  // their fields were removed
-    std::string misfit;           // why adding columns is not enough, or ""
-  };
-
   StateTable(std::string_view schema, const app::internal::AggregatePart& aggregate, std::vector<Column> columns);
 
-  absl::StatusOr<Layout> ReadLayout(Connection& database) const;
   // Takes a value of daybook_state with any fingerprint. Returns null if it cannot be parsed.
   std::unique_ptr<google::protobuf::Message> Parse(std::string_view snapshot) const;
-  absl::Status AddColumn(Connection& database, const Column& column) const;
-  std::string UpsertSql(const std::vector<Column>& retired) const;
+  absl::Status AddColumn(Connection& database, const Column& column, Use use) const;
+  std::string UpsertSql() const;
 
   const std::string name_;  // qualified and quoted
   const app::internal::AggregatePart& aggregate_;

@@ -8,7 +8,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/engine/engine_core.h"
-#include "daybook/app/internal/upgrade/fold_sample.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
@@ -127,7 +126,6 @@ void Translator::Reset() {
   states_.clear();
   changed_.clear();
   cache_bytes_ = 0;
-  witnesses_.Reset();
 }
 
 absl::Status Translator::LoadStates(Connection& database, PartitionId partition, std::span<const Command> commands) {
@@ -141,11 +139,13 @@ absl::Status Translator::LoadStates(Connection& database, PartitionId partition,
 absl::Status Translator::Translate(Connection& database, PartitionId partition, std::span<const Command> commands,
                                    Scope scope) {
   std::vector<Statement> unsent;
+  EventHashes hashes;
   for (const Command& command : commands) {
-    DAYBOOK_RETURN_IF_ERROR(TranslateOne(partition, command, scope, unsent));
+    DAYBOOK_RETURN_IF_ERROR(TranslateOne(partition, command, scope, unsent, hashes));
     DAYBOOK_RETURN_IF_ERROR(CheckBatchSize(commands));
     if (changed_.size() + unsent.size() < kWritesPerSend && &command != &commands.back()) continue;
     WriteChangedStates(unsent);
+    if (&command == &commands.back()) unsent.append_range(hashes_.Store(partition, hashes));
     DAYBOOK_RETURN_IF_ERROR(database.Pipeline(unsent));
     unsent.clear();
   }
@@ -200,20 +200,19 @@ absl::Status Translator::LoadStatesOf(const Input& input, Connection& database, 
   return absl::OkStatus();
 }
 
-absl::Status Translator::TranslateOne(PartitionId partition, Command command, Scope scope,
-                                      std::vector<Statement>& out) {
+absl::Status Translator::TranslateOne(PartitionId partition, Command command, Scope scope, std::vector<Statement>& out,
+                                      EventHashes& hashes) {
   CollectedSql sql;
   for (const store::EventView& event : command) {
     const Input* const input = InputOf(event);
-    if (input == nullptr) continue;
-    if (input->table != nullptr && scope != Scope::kStatements)
+    if (input != nullptr && input->table != nullptr && scope != Scope::kStatements)
       DAYBOOK_RETURN_IF_ERROR(Evolve(*input, partition, event));
-    if (!input->handler || scope == Scope::kStateRows) continue;
+    if (scope == Scope::kStateRows) continue;
     const std::size_t earlier = sql.statements.size();
-    DAYBOOK_RETURN_IF_ERROR(Handle(*input, partition, event, metadata_, sql));
+    if (input != nullptr && input->handler) DAYBOOK_RETURN_IF_ERROR(Handle(*input, partition, event, metadata_, sql));
     DAYBOOK_RETURN_IF_ERROR(sql.status);
-    if (auto witness = witnesses_.Note(partition, event, std::span(sql.statements).subspan(earlier)))
-      Append(*std::move(witness), out);
+    // An event without statements needs a hash too, because a later build may have some for it.
+    hashes.emplace_hint(hashes.end(), event.position, HashOfStatements(std::span(sql.statements).subspan(earlier)));
   }
   if (!sql.statements.empty()) WriteChangedStates(out);
   for (Statement& statement : sql.statements) Append(std::move(statement), out);
@@ -230,28 +229,12 @@ absl::Status Translator::Handle(const Input& input, PartitionId partition, const
   });
 }
 
-absl::StatusOr<std::string> Translator::FindOtherStatements(Connection& database) const {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Witness> witnesses, witnesses_.Read(database));
-  for (const auto& [place, hash] : witnesses) {
-    if (place.partition.value() >= engine_.partitions().size()) continue;
-    store::EventStore& log = engine_.log(place.partition);
-    const auto cursor = log.ReadAll(place.position);
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_there, cursor->Next());
-    if (!is_there) return absl::UnavailableError("the log is behind the tables");
-    const store::EventView& event = cursor->event();
-    const Input* const input = InputOf(event);
-    CollectedSql sql;
-    EventMetadata metadata;
-    if (input != nullptr && input->handler) sql.status.Update(Handle(*input, place.partition, event, metadata, sql));
-    if (sql.status.ok() && Witness::HashOf(sql.statements) == hash) continue;
-    const StreamId stream = StreamOf(event);
-    const auto aggregate =
-        std::ranges::find(engine_.aggregates(), stream.category(), &app::internal::AggregatePart::category);
-    if (aggregate == engine_.aggregates().end()) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, app::internal::HasErasure(log, stream, aggregate->upcasters));
-    if (!is_erased) return aggregate->category;
-  }
-  return "";
+std::optional<StatementHash> Translator::HashOf(PartitionId partition, const store::EventView& event) const {
+  const Input* const input = InputOf(event);
+  CollectedSql sql;
+  EventMetadata metadata;
+  if (input != nullptr && input->handler) sql.status.Update(Handle(*input, partition, event, metadata, sql));
+  return sql.status.ok() ? std::optional(HashOfStatements(sql.statements)) : std::nullopt;
 }
 
 absl::Status Translator::Evolve(const Input& input, PartitionId partition, const store::EventView& event) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -16,7 +17,7 @@
 #include "daybook/postgres/internal/connection.h"
 #include "daybook/postgres/internal/definition.h"
 #include "daybook/postgres/internal/state_table.h"
-#include "daybook/postgres/internal/witnesses.h"
+#include "daybook/postgres/internal/statement_hashes.h"
 
 namespace daybook::postgres::internal {
 
@@ -31,7 +32,7 @@ bool ContinuesPart(std::string_view part_envelope, const store::EventView& next)
 // Turns commands into a projection's statements. Nearby changes of a state are written once, unless one of the
 // projection's own statements comes in between.
 //
-// Thread safety: one thread at a time; tables, Reads and FindOtherStatements from any thread.
+// Thread safety: one thread at a time; tables, hashes, Reads and HashOf from any thread.
 class Translator {
  public:
   enum class Scope : std::uint8_t { kAll, kStateRows, kStatements };
@@ -41,6 +42,7 @@ class Translator {
                                                           app::Engine& engine);
 
   std::vector<StateTable*> tables() const;
+  const StatementHashes& hashes() const { return hashes_; }
   bool has_own_statements() const;
   // Returns whether the event belongs to one of the projection's aggregates.
   bool Reads(const store::EventView& event) const { return InputOf(event) != nullptr; }
@@ -50,10 +52,10 @@ class Translator {
   // Errors are as those of Connection; several commands are also refused if they need too much memory together.
   // LoadStates comes first. It may be slow, so call it before the transaction begins.
   absl::Status LoadStates(Connection& database, PartitionId partition, std::span<const Command> commands);
-  // Adds the statements to the connection's pipeline. Call Reset unless they are committed.
+  // Adds the statements and their hashes to the connection's pipeline. Call Reset unless they are committed.
   absl::Status Translate(Connection& database, PartitionId partition, std::span<const Command> commands, Scope scope);
-  // Returns the category of an event of which this program makes other statements than its witness says, or "".
-  absl::StatusOr<std::string> FindOtherStatements(Connection& database) const;
+  // Returns the hash that Translate would store for the event; nullopt if the projection fails on it.
+  std::optional<StatementHash> HashOf(PartitionId partition, const store::EventView& event) const;
   // Forgets all states.
   void Reset();
 
@@ -73,13 +75,14 @@ class Translator {
     bool is_changed = false;
   };
 
-  Translator(std::string_view schema, app::Engine& engine) : engine_(engine), witnesses_(schema) {}
+  Translator(std::string_view schema, app::Engine& engine) : engine_(engine), hashes_(schema) {}
 
   const Input* InputOf(const store::EventView& event) const;
   State& StateOf(const Input& input, std::string_view stream);
   absl::Status LoadStatesOf(const Input& input, Connection& database, PartitionId partition,
                             std::span<const Command> commands);
-  absl::Status TranslateOne(PartitionId partition, Command command, Scope scope, std::vector<Statement>& out);
+  absl::Status TranslateOne(PartitionId partition, Command command, Scope scope, std::vector<Statement>& out,
+                            EventHashes& hashes);
   absl::Status Handle(const Input& input, PartitionId partition, const store::EventView& event, EventMetadata& metadata,
                       Sql& sql) const;
   absl::Status Evolve(const Input& input, PartitionId partition, const store::EventView& event);
@@ -90,10 +93,10 @@ class Translator {
 
   // Constant after Make.
   app::Engine& engine_;
+  StatementHashes hashes_;
   std::vector<Input> inputs_;
   decltype(Definition::parking_key) parking_key_;
 
-  Witnesses witnesses_;
   StringMap<std::unique_ptr<State>> states_;  // by stream
   std::vector<State*> changed_;
   std::size_t cache_bytes_ = 0;

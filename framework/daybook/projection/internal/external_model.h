@@ -116,10 +116,11 @@ class ExternalModel {
   virtual absl::Status RebuildWrong(const std::string& /*category*/, const std::string& /*program*/) {
     return absl::OkStatus();
   }
-  // Calls `sample` with each category whose states it stores, unless the rows record that this build has sampled them.
-  // A restore of the database removes that record. It does not block if there is nothing to do.
-  // kUnavailable: that is not known yet.
-  virtual absl::Status SampleOnce(absl::FunctionRef<absl::Status(const std::string&)> sample) = 0;
+  // Compares what this build has not compared yet, as the rows record it, and rebuilds the model after a difference. It
+  // calls `compare` with each category whose states it stores, and `pause` between its own steps. It does not block if
+  // there is nothing to do. kUnavailable: that is not known yet.
+  using CompareStates = absl::FunctionRef<absl::Status(const std::string& category)>;
+  virtual absl::Status CompareWithBuild(CompareStates compare, absl::FunctionRef<absl::Status()> pause) = 0;
 
   // These are the methods of ProjectionRunner, with effect on all instances.
   virtual void Release(Unpark how, std::optional<std::string> key, UnparkedHandler done) = 0;

@@ -125,9 +125,13 @@ absl::Status FoldWatch::CheckExternalModels(Pacer& pacer) {
     auto* const external = engine_.models().External(model);
     if (external == nullptr) continue;
     bool has_compared = false;
-    const absl::Status compared = external->SampleOnce([&](const std::string& category) {
+    const auto compare = [&](const std::string& category) {
       has_compared = true;
       return CheckExternal(model, category, pacer);
+    };
+    const absl::Status compared = external->CompareWithBuild(compare, [&pacer] {
+      pacer.Pause();
+      return pacer.stop().stop_requested() ? absl::CancelledError("the service is stopping") : absl::OkStatus();
     });
     all.Update(compared);
     if (!compared.ok() || !has_compared) continue;

@@ -50,7 +50,8 @@ class ClusterCase(kept.KeptTest):
 
 class Release2Test(ClusterCase):
     def assert_instance_continues(self, folder, broker):
-        self.assert_continues(lambda: Service(BENEFICIARY, folder, *FLAGS, f"--kafka_brokers={broker.bootstrap}"), KEPT)
+        flags = (*FLAGS, kept.END_SCREENING, f"--kafka_brokers={broker.bootstrap}")
+        self.assert_continues(lambda: Service(BENEFICIARY, folder, *flags), KEPT)
 
     def test_an_instance_continues_on_its_directory(self):
         # The instance remembers the broker's timestamps of the records, so it needs that broker's log.

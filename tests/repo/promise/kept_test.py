@@ -87,11 +87,11 @@ class Release1Test(DirectoryTest):
 
 
 class KilledServiceTest(DirectoryTest):
-    def assert_keeps_responses_outcomes_and_input_positions(self, name):
+    def assert_keeps_responses_outcomes_and_input_positions(self, name, *flags):
         folder = self.unpack(f"{name}/data.tar.xz") / "data"
 
         def start():
-            service = Service(BENEFICIARY, folder, *FLAGS, "--bos_instance=eu", f"--bos_records={RECORDS}")
+            service = Service(BENEFICIARY, folder, *FLAGS, *flags, "--bos_instance=eu", f"--bos_records={RECORDS}")
             self.addCleanup(service.__exit__)
             again = service.wait_line('"message":"recorded changes were read"')
             self.assertEqual((again["applied"], again["commands"]), (0, 0), data_fault("known changes came in again"))
@@ -101,7 +101,7 @@ class KilledServiceTest(DirectoryTest):
         self.assert_sound(folder)
 
     def test_release_2(self):
-        self.assert_keeps_responses_outcomes_and_input_positions("0.2.0/embedded")
+        self.assert_keeps_responses_outcomes_and_input_positions("0.2.0/embedded", kept.END_SCREENING)
 
     def test_release_3(self):
         self.assert_keeps_responses_outcomes_and_input_positions("0.3.0/embedded")
@@ -121,14 +121,15 @@ class BackupTest(DirectoryTest):
         folder = self.unpack("0.2.0/backup/backups.tar.xz")
         self.daybook("verify", folder / "backups")
         self.daybook("restore", folder / "backups", folder / "data")
-        self.assert_continues(lambda: Service(BENEFICIARY, folder / "data", *FLAGS, "--partitions=4"), "0.2.0/backup")
+        flags = (*FLAGS, kept.END_SCREENING, "--partitions=4")
+        self.assert_continues(lambda: Service(BENEFICIARY, folder / "data", *flags), "0.2.0/backup")
         self.daybook("verify", folder / "data")
 
     def test_an_earlier_backup_is_restored(self):
         folder = self.unpack("0.2.0/backup/backups.tar.xz")
         self.daybook("restore", folder / "backups", folder / "data", "--before=2026-12-26T09:37:55Z")
         created = kept.created("0.2.0/backup")
-        with Service(BENEFICIARY, folder / "data", *FLAGS, "--partitions=4") as service:
+        with Service(BENEFICIARY, folder / "data", *FLAGS, kept.END_SCREENING, "--partitions=4") as service:
             self.assertEqual([service.request("GET", path)[0] for path in created], [200] * 20 + [404] * 20)
 
 

@@ -136,7 +136,7 @@ def check_instance_without_provider(instances: Instances) -> None:
             assert instances.services.pop(number).stop(60) == 0
         shown = json.loads(service.request("GET", "/cluster", edge="admin")[2])
         assert not any(one["here"] for one in shown["partitions"]) and "--cluster_retired" in shown["summary"], shown
-    instances.flags = [*flags, "--cluster_retired=screening"]
+    instances.flags = [*flags, "--cluster_retired=screening", "--accept_schema_changes=screening"]
     instances.start(0)
     wait_for(lambda: instances.owner_of(0) == 0, "an instance that has retired the manager leads")
 

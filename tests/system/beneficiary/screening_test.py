@@ -112,7 +112,9 @@ class ScreeningTest(unittest.TestCase):
             for one in ids:
                 self.until_status(service, one, "clear")
             service.stop()
-        with self.start(None) as service:
+        with self.assertRaisesRegex(RuntimeError, "the settings disable the process manager screening"):
+            self.start(None)
+        with self.start(None, "--accept_schema_changes=screening") as service:
             self.assertEqual(self.rename(service, ids[0], "Blocked"), "clear")
             service.wait_line(DISABLED)
             service.stop()

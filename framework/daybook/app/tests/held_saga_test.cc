@@ -2,6 +2,7 @@
 #include <cstddef>
 #include <memory>
 #include <sstream>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -301,6 +302,18 @@ TEST_P(CrossingWorkTest, ACallerCannotBlockTheRestartOfAHeldSaga) {
   ASSERT_EQ(Start(WithSaga()), "OK");
   ASSERT_EQ(Start(WithSaga().AcrossOwners()), "OK");
   EXPECT_THAT(Start(WithSaga()), HasSubstr("inheriting/b/1"));
+}
+
+struct Uncheckable : Inheriting {
+  static std::vector<process::SagaStep> Steps(const Data& /*data*/) { throw std::runtime_error("no steps"); }
+};
+
+TEST_P(CrossingWorkTest, ASagaThatCannotBeCheckedIsRefused) {
+  ASSERT_EQ(Start(WithSaga().AcrossOwners()), "OK");
+  BeginSaga("a", "acme", "a");
+  const App app = std::move(Owned().Process<process::Saga<Uncheckable>, process::From::kBeginning, Account>());
+  EXPECT_THAT(Start(app), AllOf(HasSubstr("no steps"), HasSubstr("--accept_schema_changes=unchecked")));
+  EXPECT_EQ(Start(app, {"unchecked"}), "OK");
 }
 
 INSTANTIATE_TEST_SUITE_P(Partitions, CrossingWorkTest, ::testing::Values(1, 3));

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <sstream>
 #include <stdexcept>
 #include <string>
@@ -414,10 +415,13 @@ TEST_F(WaitingWorkTest, ARenamedCommandIsRefusedUntilItsTimersHaveFired) {
   EXPECT_TRUE(TryOpen(RenamedBilling()).ok());
 }
 
-TEST_F(WaitingWorkTest, AnOrphanedTimerIsKeptAndHoldsBackNoOther) {
+TEST_F(WaitingWorkTest, AnOrphanedTimerIsRefusedOnceAndThenHoldsBackNoOther) {
   StoreTimers();
   EditRecord([](auto& record) { record.Clear(); });  // as in the data of an earlier release
+  EXPECT_THAT(TryOpen(RenamedBilling()).ToString(), HasSubstr("--accept_schema_changes=recipes_test.v1.TakeNumber"));
+  options_.accept_schema_changes = {"recipes_test.v1.TakeNumber"};
   Open(RenamedBilling());
+  options_.accept_schema_changes.clear();
   clock_.Advance(absl::Hours(24));
   ASSERT_TRUE(Eventually([&] { return Events("invoice", "a") == 2 && Status().held == 1; }));
   EXPECT_THAT(engine_->processes().Failures("reminders")["a"], HasSubstr("recipes_test.v1.TakeNumber"));
@@ -477,6 +481,34 @@ TEST_F(WaitingWorkTest, TheCommandOfAProcessManagerIsCheckedAndKept) {
   RenamedSeries::is_broken = false;
   Open(counting(RenamedBilling()));
   ASSERT_TRUE(Eventually([&] { return Events("series", "paid") == 1 && Events("counting", "a") == 2; }));
+  EXPECT_THAT(TryOpen(RenamedBilling()).ToString(),
+              AllOf(HasSubstr("would stay unfinished"), HasSubstr("--accept_schema_changes=counting")));
+  options_.accept_schema_changes = {"counting"};
+  EXPECT_EQ(TryOpen(RenamedBilling()), absl::OkStatus());
+}
+
+TEST_F(WaitingWorkTest, AProcessManagerThatTheSettingsDisableIsRefusedOnceEachTime) {
+  const auto counting = [](std::optional<process::From> from) {
+    return std::move(RenamedBilling().ProcessIf<Counting, Invoice>([from] { return from; }));
+  };
+  Open(counting(std::nullopt));
+  for (int round = 0; round < 2; ++round) {
+    Open(counting(process::From::kNow));
+    EXPECT_THAT(TryOpen(counting(std::nullopt)).ToString(),
+                AllOf(HasSubstr("the settings disable"), HasSubstr("--accept_schema_changes=counting")));
+    options_.accept_schema_changes = {"counting"};
+    Open(counting(std::nullopt));
+    options_.accept_schema_changes.clear();
+    Open(counting(std::nullopt));
+  }
+}
+
+TEST_F(WaitingWorkTest, WorkThatCannotBeComparedIsRefused) {
+  StoreTimers();
+  EditRecord([](daybook::v1::StoredSchemas& record) { record.mutable_versions(0)->set_schemas("\xff"); });
+  EXPECT_THAT(TryOpen(RenamedBilling()).ToString(),
+              AllOf(HasSubstr("todo.reminders cannot be compared"), HasSubstr("--accept_schema_changes=unchecked")));
+  options_.accept_schema_changes = {"unchecked"};
   EXPECT_EQ(TryOpen(RenamedBilling()), absl::OkStatus());
 }
 

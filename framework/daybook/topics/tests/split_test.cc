@@ -83,7 +83,9 @@ class SplitTest : public ::testing::TestWithParam<From> {
   std::string Path(std::size_t partitions) const { return absl::StrCat(directory_.path(), "/", partitions); }
   void Open() {
     engine_.reset();
-    engine_ = app_.Open({.data_dir = Path(partitions_), .partitions = partitions_}).value();
+    app::EngineOptions options = {.data_dir = Path(partitions_), .partitions = partitions_};
+    if (!from_) options.accept_schema_changes = {"tally"};
+    engine_ = app_.Open(options).value();
   }
   absl::Status Split(std::size_t partitions) {
     engine_.reset();

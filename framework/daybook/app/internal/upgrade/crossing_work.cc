@@ -16,6 +16,7 @@
 #include "daybook/app/internal/access/policy.h"
 #include "daybook/app/internal/engine/held_saga.h"
 #include "daybook/app/internal/upgrade/recent_timers.h"
+#include "daybook/app/internal/upgrade/upgrade_check.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/process/internal/saga/saga_machine.h"
@@ -113,9 +114,10 @@ class CrossingSearch {
     const std::string name = (process_.saga ? "the saga " : "the outbox ") + process_.category;
     Findings findings;
     if (unchecked_ > 0) {
-      findings.push_back({Finding::Action::kWarn,
-                          absl::StrCat(unchecked_, " instances of ", name, " cannot be checked for commands to other ",
-                                       "clients, which are rejected without AcrossOwners(): ", error_.message())});
+      const std::string text = absl::StrCat(
+          unchecked_, " instances of ", name, " cannot be checked for commands to other clients, which ",
+          "this program rejects: ", error_.message(), ". Remove that cause, or declare it with AcrossOwners()");
+      findings.push_back(RefusalUnlessAccepted(kUncheckedChange, text, accepted));
     }
     if (waiting_.count + finished_.count == 0) return findings;
     std::vector<std::string> groups;

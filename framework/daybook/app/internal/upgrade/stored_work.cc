@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <map>
 
-#include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/runtime/internal/outbox_cursors.h"
@@ -17,8 +16,6 @@ namespace {
 using process::internal::ListedWork;
 using process::internal::WorkKind;
 
-constexpr std::uint64_t kUnlistedEventsMax = 1'000'000;  // of one log; a running list lags by about two seconds
-
 absl::Status AddKeysAfter(store::EventStore& log, Position seen, const std::string& category,
                           std::set<std::string>& keys) {
   const std::string prefix = category + "/";
@@ -27,10 +24,6 @@ absl::Status AddKeysAfter(store::EventStore& log, Position seen, const std::stri
     if (!has_event) return absl::OkStatus();
     const store::EventView& event = events->event();
     if (event.stream.starts_with(prefix)) keys.emplace(event.stream.substr(prefix.size()));
-    if (event.position.value() - seen.value() < kUnlistedEventsMax) continue;
-    Log(LogLevel::kWarning, "a to-do list is far behind its log, so only part of its work is compared with the program",
-        {{"category", category}});
-    return absl::OkStatus();
   }
 }
 

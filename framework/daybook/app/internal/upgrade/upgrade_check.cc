@@ -1,5 +1,7 @@
 #include "daybook/app/internal/upgrade/upgrade_check.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/app/build_id.h"
@@ -17,6 +19,15 @@ absl::StatusOr<Findings> UpgradeCheck::PlanLogs() const {
   DAYBOOK_ASSIGN_OR_RETURN(const Findings waiting, PlanWaitingWork(parts, data_dir, logs, *read_models, accepted));
   findings.insert(findings.end(), waiting.begin(), waiting.end());
   return findings;
+}
+
+Finding RefusalUnlessAccepted(const std::string& name, const std::string& text,
+                              const std::vector<std::string>& accepted) {
+  if (std::ranges::contains(accepted, name)) return {Finding::Action::kWarn, text};
+  const char* const quote = name.contains(' ') ? "'" : "";
+  return {Finding::Action::kRefuse,
+          absl::StrCat(text, ". If you intend this, start once with --accept_schema_changes=", quote, name, quote),
+          "SCHEMA_INCOMPATIBLE"};
 }
 
 absl::Status Enforce(const Findings& findings) {

@@ -28,6 +28,13 @@ struct UpgradeCheck {
   PlacementGuard* placement = nullptr;     // null with one partition, and if the streams are about to be moved
 };
 
+// The value of --accept_schema_changes for data that cannot be compared.
+inline constexpr char kUncheckedChange[] = "unchecked";
+
+// Returns a refusal that names the way to accept the change, or a warning if `accepted` has its name.
+Finding RefusalUnlessAccepted(const std::string& name, const std::string& text,
+                              const std::vector<std::string>& accepted);
+
 // Returns all refusals as one kFailedPrecondition. If there are none, it logs the findings.
 absl::Status Enforce(const Findings& findings);
 

@@ -37,49 +37,42 @@ using process::internal::RunnerAccess;
 // Rows of a to-do list. They precede the checkpoints, so --verify ignores them.
 constexpr std::string_view kWorkCommandsKey{"\0Wc", 3};
 constexpr std::string_view kWorkHandlersKey{"\0Wh", 3};
-constexpr std::string_view kWorkLeftKey{"\0Wl", 3};  // the number of busy instances when the process was removed
-constexpr std::string_view kWorkHeldKey{"\0Wo", 3};  // exists while the process is held to its owner
+constexpr std::string_view kWorkLeftKey{"\0Wl", 3};      // the number of busy instances when the process was removed
+constexpr std::string_view kWorkDisabledKey{"\0Wd", 3};  // exists once a start has accepted that it is disabled
+constexpr std::string_view kWorkHeldKey{"\0Wo", 3};      // exists while the process is held to its owner
 
 // Collects the work that a program cannot deliver, by its cause.
 class UndeliverableWork {
  public:
-  enum class Since : std::uint8_t { kThisProgram, kEarlier };
   struct Cause {
     std::string name;  // for --accept_schema_changes
     std::string problem;
     std::string advice;
-    Since since = Since::kThisProgram;
   };
 
-  void Add(const Cause& cause, const StreamId& example, std::size_t count = 1) {
-    causes_.try_emplace({cause.problem, cause.since}, Entry{cause, example.text()}).first->second.count += count;
-  }
+  explicit UndeliverableWork(const std::vector<std::string>& accepted) : accepted_(accepted) {}
 
-  // Damage is reported by whatever reads the data later.
+  void Add(const Cause& cause, const StreamId& example, std::size_t count = 1) {
+    causes_.try_emplace(cause.problem, Entry{cause, example.text()}).first->second.count += count;
+  }
+  void Refuse(const std::string& name, const std::string& text) {
+    findings_.push_back(RefusalUnlessAccepted(name, text, accepted_));
+  }
   void NoteChecked(const std::string& list, const absl::Status& status) {
     if (status.ok()) return;
-    findings_.push_back(
-        {Finding::Action::kWarn,
-         absl::StrCat("the work in ", list, " cannot be compared with this program: ", status.message())});
+    Refuse(kUncheckedChange,
+           absl::StrCat("the work in ", list, " cannot be compared with this program: ", status.message(),
+                        ". Run `daybook verify`, and let the previous program finish the work"));
   }
   void Warn(std::string text) { findings_.push_back({Finding::Action::kWarn, std::move(text)}); }
   void Append(const Findings& more) { findings_.insert(findings_.end(), more.begin(), more.end()); }
 
-  Findings Judge(const std::vector<std::string>& accepted) const {
+  Findings Judge() const {
     Findings findings = findings_;
-    for (const auto& [key, entry] : causes_) {
-      const Cause& cause = entry.cause;
+    for (const auto& [problem, entry] : causes_) {
       const std::string text =
-          absl::StrCat(cause.problem, " (", entry.count, " waiting, such as in ", entry.example, "). ", cause.advice);
-      if (cause.since == Since::kEarlier || std::ranges::count(accepted, cause.name) > 0) {
-        findings.push_back({Finding::Action::kWarn, text});
-        continue;
-      }
-      const char* const quote = cause.name.find(' ') == std::string::npos ? "" : "'";
-      findings.push_back({Finding::Action::kRefuse,
-                          absl::StrCat(text, ". If you intend this, start once with --accept_schema_changes=", quote,
-                                       cause.name, quote),
-                          "SCHEMA_INCOMPATIBLE"});
+          absl::StrCat(problem, " (", entry.count, " waiting, such as in ", entry.example, "). ", entry.cause.advice);
+      findings.push_back(RefusalUnlessAccepted(entry.cause.name, text, accepted_));
     }
     return findings;
   }
@@ -91,11 +84,10 @@ class UndeliverableWork {
     std::size_t count = 0;
   };
 
-  std::map<std::pair<std::string, Since>, Entry> causes_;
+  const std::vector<std::string>& accepted_;
+  std::map<std::string, Entry> causes_;
   Findings findings_;
 };
-
-using WorkSince = UndeliverableWork::Since;
 
 bool ListsWorkType(const v1::SchemaVersion& program, std::string_view category, const std::string& type) {
   return std::ranges::any_of(program.types(),
@@ -111,6 +103,19 @@ std::vector<const ModelPart*> RunningTodoLists(const ServiceParts& parts) {
   std::vector<const ModelPart*> lists;
   for (const ModelPart& model : parts.models) {
     if (!model.process.empty() && (!model.is_wanted || model.is_wanted())) lists.push_back(&model);
+  }
+  return lists;
+}
+
+// Returns the stored lists of the processes that the settings disable.
+std::vector<const ModelPart*> DisabledTodoLists(const ServiceParts& parts, const store::KeyValue& tables) {
+  const std::vector<const ModelPart*> running = RunningTodoLists(parts);
+  const std::vector<std::string> stored = tables.TableNames();
+  std::vector<const ModelPart*> lists;
+  for (const ModelPart& model : parts.models) {
+    const bool is_disabled =
+        !model.process.empty() && !std::ranges::contains(running, model.process, &ModelPart::process);
+    if (is_disabled && std::ranges::contains(stored, model.name)) lists.push_back(&model);
   }
   return lists;
 }
@@ -190,11 +195,10 @@ void CheckWorkPayload(const Request& request, WorkRecord& record, const StreamId
   }
 }
 
-UndeliverableWork::Cause LostCommandCause(const std::string& category, const std::string& type, WorkSince since) {
+UndeliverableWork::Cause LostCommandCause(const std::string& category, const std::string& type) {
   return {type, absl::StrCat("this program has no aggregate ", category, " that accepts the stored command ", type),
           "Such commands are kept, but not executed. Keep the old message and its Decide in that aggregate until none "
-          "waits. To rename a command, add the new one beside it",
-          since};
+          "waits. To rename a command, add the new one beside it"};
 }
 
 UndeliverableWork::Cause LostCallCause(const v1::SentCall& call) {
@@ -208,8 +212,7 @@ absl::Status CheckRunningList(const StoredWork& work, const v1::SchemaVersion& p
                               UndeliverableWork& found) {
   DAYBOOK_ASSIGN_OR_RETURN(WorkRecord commands, WorkRecord::Read(work.tables, work.list, kWorkCommandsKey));
   DAYBOOK_ASSIGN_OR_RETURN(WorkRecord handlers, WorkRecord::Read(work.tables, work.list, kWorkHandlersKey));
-  const bool is_recorded = !commands.empty();
-  if (is_recorded) {
+  if (!commands.empty()) {
     const bool is_same = commands.last().SerializeAsString() == program.SerializeAsString();
     // A command that returns may have other fields than it had.
     const bool has_other_commands =
@@ -226,21 +229,37 @@ absl::Status CheckRunningList(const StoredWork& work, const v1::SchemaVersion& p
       if (ListsWorkType(program, category, command.type())) {
         CheckWorkPayload(command, commands, instance, found);
       } else if (!category.empty()) {
-        const bool was_accepted = ListsWorkType(commands.last(), category, command.type());
-        found.Add(
-            LostCommandCause(category, command.type(), was_accepted ? WorkSince::kThisProgram : WorkSince::kEarlier),
-            instance);
+        found.Add(LostCommandCause(category, command.type()), instance);
       }
     }
     for (const v1::SentCall& call : waiting.calls) {
       WorkRecord& record = commands.Describes(call.type()) ? commands : handlers;
       CheckWorkPayload(call, record, instance, found);
-      if (FindLinkedMessage(call.type()) != nullptr) continue;
-      UndeliverableWork::Cause cause = LostCallCause(call);
-      if (!is_recorded || !record.Describes(call.type())) cause.since = WorkSince::kEarlier;
-      found.Add(cause, instance);
+      if (FindLinkedMessage(call.type()) == nullptr) found.Add(LostCallCause(call), instance);
     }
   });
+}
+
+absl::StatusOr<std::optional<std::string>> ReadWorkRow(store::KeyValue& tables, const std::string& list,
+                                                       std::string_view key) {
+  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, tables.OpenTable(list));
+  return tables.Get(table, key);
+}
+
+absl::Status WriteWorkRow(store::KeyValue& tables, const std::string& list, std::string_view key,
+                          std::string_view value) {
+  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, tables.OpenTable(list));
+  store::WriteBatch batch;
+  batch.Put(table, key, value);
+  return tables.Write(batch, store::Durability::kSynced);
+}
+
+// A service with a damaged store still starts, and reports that itself. Nothing shows that its program has changed.
+bool HasReadableRecord(store::KeyValue& tables, const std::string& list, UndeliverableWork& found) {
+  absl::Status read = ReadWorkRow(tables, list, kWorkCommandsKey).status();
+  read.Update(ReadWorkRow(tables, list, kWorkHandlersKey).status());
+  if (!read.ok()) found.Warn(absl::StrCat("the to-do list ", list, " cannot be read: ", read.message()));
+  return read.ok();
 }
 
 // Returns null unless the list's saga or outbox stays with its client.
@@ -252,17 +271,11 @@ const ProcessReach* HeldProcessOf(const ServiceParts& parts, const ModelPart& li
 // Only the first start that holds a process checks it. Otherwise, a caller could prevent a restart with a foreign key.
 absl::Status CheckNewlyHeld(const ServiceParts& parts, const ProcessReach& process, const StoredWork& work,
                             const std::vector<std::string>& accepted, UndeliverableWork& found) {
-  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, work.tables.OpenTable(work.list));
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> held, work.tables.Get(table, kWorkHeldKey));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> held, ReadWorkRow(work.tables, work.list, kWorkHeldKey));
   if (held) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const Findings crossing, PlanCrossingWork(parts, process, work, accepted));
   found.Append(crossing);
   return absl::OkStatus();
-}
-
-absl::StatusOr<std::optional<std::string>> ReadWorkLeft(store::KeyValue& tables, const std::string& list) {
-  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, tables.OpenTable(list));
-  return tables.Get(table, kWorkLeftKey);
 }
 
 std::string DescribeWorkLeft(const std::string& category, const std::string& instances) {
@@ -282,41 +295,53 @@ absl::StatusOr<std::set<std::string>> BusyKeysOfRemoved(const StoredWork& work, 
 }
 
 // Without the process's code, a waiting instance cannot be told from a completed one.
-absl::Status WarnOfIdleInstances(const StoredWork& work, UndeliverableWork& found) {
+absl::Status CheckIdleInstances(const StoredWork& work, UndeliverableWork& found) {
   DAYBOOK_ASSIGN_OR_RETURN(const bool has_instances, work.HasInstances());
   if (!has_instances) return absl::OkStatus();
-  found.Warn(absl::StrCat("this program lacks the process manager ", work.category,
-                          ". Any instance that waits only for an event stays unfinished until it is added again. "
-                          "Under the previous program, `daybook sagas --running` lists them"));
+  found.Refuse(work.category,
+               absl::StrCat("this program lacks the process manager ", work.category,
+                            ", so any instance that waits for an event would stay unfinished. Keep it until `daybook "
+                            "sagas --running` lists none"));
   return absl::OkStatus();
 }
 
 absl::Status CheckRemovedList(const StoredWork& work, UndeliverableWork& found) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> left, ReadWorkLeft(work.tables, work.list));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> left, ReadWorkRow(work.tables, work.list, kWorkLeftKey));
   if (left && *left != "0") found.Warn(DescribeWorkLeft(work.category, *left));
   if (left) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const WorkRecord record, WorkRecord::Read(work.tables, work.list, kWorkCommandsKey));
   DAYBOOK_ASSIGN_OR_RETURN(const std::set<std::string> busy, BusyKeysOfRemoved(work, record));
-  if (busy.empty()) return record.empty() ? absl::OkStatus() : WarnOfIdleInstances(work, found);
+  if (busy.empty()) return record.empty() ? absl::OkStatus() : CheckIdleInstances(work, found);
   found.Add(
       {work.category,
        absl::StrCat("this program lacks the process manager or outbox ", work.category, ", whose instances have work"),
        "That work is kept, but not done. Keep it in the program under this kCategory, and let it start no new work, "
-       "until none waits",
-       record.empty() ? WorkSince::kEarlier : WorkSince::kThisProgram},
+       "until none waits"},
       StreamId(work.category, *busy.begin()), busy.size());
   return absl::OkStatus();
 }
 
 absl::Status RecordRemovedList(const StoredWork& work) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> left, ReadWorkLeft(work.tables, work.list));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> left, ReadWorkRow(work.tables, work.list, kWorkLeftKey));
   if (left) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const WorkRecord record, WorkRecord::Read(work.tables, work.list, kWorkCommandsKey));
   DAYBOOK_ASSIGN_OR_RETURN(const std::set<std::string> busy, BusyKeysOfRemoved(work, record));
-  DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, work.tables.OpenTable(work.list));
-  store::WriteBatch batch;
-  batch.Put(table, kWorkLeftKey, absl::StrCat(busy.size()));
-  return work.tables.Write(batch, store::Durability::kSynced);
+  return WriteWorkRow(work.tables, work.list, kWorkLeftKey, absl::StrCat(busy.size()));
+}
+
+absl::Status CheckDisabledList(const ModelPart& list, store::KeyValue& tables, UndeliverableWork& found) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> known, ReadWorkRow(tables, list.name, kWorkDisabledKey));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> removed, ReadWorkRow(tables, list.name, kWorkLeftKey));
+  if (known || removed) return absl::OkStatus();
+  found.Refuse(list.process, absl::StrCat("the settings disable the process manager ", list.process,
+                                          ", which has run on this data, so its work and all new events would wait. "
+                                          "Restore the settings that enable it"));
+  return absl::OkStatus();
+}
+
+absl::Status RecordDisabledList(const ModelPart& list, store::KeyValue& tables) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> known, ReadWorkRow(tables, list.name, kWorkDisabledKey));
+  return known ? absl::OkStatus() : WriteWorkRow(tables, list.name, kWorkDisabledKey, "");
 }
 
 absl::Status RecordRunningList(const ServiceParts& parts, const ModelPart& list, store::KeyValue& tables) {
@@ -324,10 +349,12 @@ absl::Status RecordRunningList(const ServiceParts& parts, const ModelPart& list,
   DAYBOOK_ASSIGN_OR_RETURN(const store::TableId table, tables.OpenTable(list.name));
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> left, tables.Get(table, kWorkLeftKey));
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> held, tables.Get(table, kWorkHeldKey));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> disabled, tables.Get(table, kWorkDisabledKey));
   const bool is_held = HeldProcessOf(parts, list) != nullptr;
-  if (!left && held.has_value() == is_held) return absl::OkStatus();
+  if (!left && !disabled && held.has_value() == is_held) return absl::OkStatus();
   store::WriteBatch batch;
   batch.Delete(table, kWorkLeftKey);
+  batch.Delete(table, kWorkDisabledKey);
   if (is_held) {
     batch.Put(table, kWorkHeldKey, "");
   } else {
@@ -363,7 +390,7 @@ void AddKeptWorkNotes(const ServiceParts& parts, Engine& engine, Host& host) {
                           [&engine, name] { return RunnerAccess::DescribeKept(engine.processes(), name); });
   }
   for (const auto& [list, category] : RemovedTodoLists(parts, engine.read_models())) {
-    const std::string left = ReadWorkLeft(engine.read_models(), list).value_or(std::nullopt).value_or("0");
+    const std::string left = ReadWorkRow(engine.read_models(), list, kWorkLeftKey).value_or(std::nullopt).value_or("0");
     if (left != "0")
       host.health().AddNote("kept_work." + category, [text = DescribeWorkLeft(category, left)] { return text; });
   }
@@ -374,19 +401,24 @@ void AddKeptWorkNotes(const ServiceParts& parts, Engine& engine, Host& host) {
 absl::StatusOr<Findings> PlanWaitingWork(const ServiceParts& parts, const std::string& data_dir,
                                          const std::vector<store::EventStore*>& logs, store::KeyValue& read_models,
                                          const std::vector<std::string>& accepted) {
-  UndeliverableWork found;
+  UndeliverableWork found(accepted);
   const std::vector<std::string> tables = read_models.TableNames();
   for (const ModelPart* const list : RunningTodoLists(parts)) {
-    if (std::ranges::count(tables, list->name) == 0) continue;
+    if (std::ranges::count(tables, list->name) == 0 || !HasReadableRecord(read_models, list->name, found)) continue;
     const StoredWork work = {logs, read_models, list->name, list->process, InstanceKindOf(parts, *list)};
     found.NoteChecked(list->name, CheckRunningList(work, AcceptedCommandsOf(parts, *list), data_dir, found));
     if (const ProcessReach* const held = HeldProcessOf(parts, *list))
       found.NoteChecked(list->name, CheckNewlyHeld(parts, *held, work, accepted, found));
   }
   for (const auto& [list, category] : RemovedTodoLists(parts, read_models)) {
-    found.NoteChecked(list, CheckRemovedList({logs, read_models, list, category}, found));
+    if (HasReadableRecord(read_models, list, found))
+      found.NoteChecked(list, CheckRemovedList({logs, read_models, list, category}, found));
   }
-  return found.Judge(accepted);
+  for (const ModelPart* const list : DisabledTodoLists(parts, read_models)) {
+    if (HasReadableRecord(read_models, list->name, found))
+      found.NoteChecked(list->name, CheckDisabledList(*list, read_models, found));
+  }
+  return found.Judge();
 }
 
 void RecordWaitingWork(const ServiceParts& parts, const std::vector<store::EventStore*>& logs,
@@ -396,6 +428,9 @@ void RecordWaitingWork(const ServiceParts& parts, const std::vector<store::Event
   }
   for (const auto& [list, category] : RemovedTodoLists(parts, read_models)) {
     WarnIfWorkUnrecorded(list, RecordRemovedList({logs, read_models, list, category}));
+  }
+  for (const ModelPart* const list : DisabledTodoLists(parts, read_models)) {
+    WarnIfWorkUnrecorded(list->name, RecordDisabledList(*list, read_models));
   }
 }
 
@@ -410,12 +445,11 @@ Findings PlanHandlers(const ServiceParts& parts, const std::vector<std::shared_p
     type.set_category(endpoint->to);
     type.set_type(endpoint->request->GetTypeName());
   }
-  UndeliverableWork found;
+  UndeliverableWork found(accepted);
   for (const ModelPart* const list : RunningTodoLists(parts)) {
     if (std::ranges::count(read_models.TableNames(), list->name) == 0) continue;
     const absl::StatusOr<WorkRecord> record = WorkRecord::Read(read_models, list->name, kWorkHandlersKey);
-    found.NoteChecked(list->name, record.status());
-    if (!record.ok()) continue;
+    if (!record.ok()) continue;  // PlanWaitingWork reports it
     for (const v1::StoredType& handler : record->last().types()) {
       if (!handler.type().empty() || ListsWorkType(program, handler.category(), "")) continue;
       found.Warn(
@@ -424,7 +458,7 @@ Findings PlanHandlers(const ServiceParts& parts, const std::vector<std::shared_p
     }
     found.NoteChecked(list->name, CheckHandlersOfList({logs, read_models, list->name, list->process}, program, found));
   }
-  return found.Judge(accepted);
+  return found.Judge();
 }
 
 absl::Status CheckAndWatchHandlers(const ServiceParts& parts, const std::vector<std::string>& accepted, Engine& engine,
@@ -433,12 +467,13 @@ absl::Status CheckAndWatchHandlers(const ServiceParts& parts, const std::vector<
   const v1::SchemaVersion program = HandledCallsOf(engine);
   std::vector<store::EventStore*> logs;
   for (runtime::Partition* const partition : engine.partitions()) logs.push_back(&partition->store());
-  UndeliverableWork found;
+  UndeliverableWork found(accepted);
   for (const ModelPart* const list : RunningTodoLists(parts)) {
+    if (!HasReadableRecord(engine.read_models(), list->name, found)) continue;
     found.NoteChecked(list->name,
                       CheckHandlersOfList({logs, engine.read_models(), list->name, list->process}, program, found));
   }
-  DAYBOOK_RETURN_IF_ERROR(Enforce(found.Judge(accepted)));
+  DAYBOOK_RETURN_IF_ERROR(Enforce(found.Judge()));
   for (const ModelPart* const list : RunningTodoLists(parts)) {
     WarnIfWorkUnrecorded(list->name, WorkRecord::Add(program, engine.read_models(), list->name, kWorkHandlersKey));
     // A requested rebuild may have emptied the list since RecordWaitingWork.

@@ -21,8 +21,8 @@ class Host;
 //
 // Thread safety: one thread at a time.
 // Invariants:
-//   1. A to-do list records what the programs that ran it could deliver. Only work that the last of them could deliver
-//      is a reason to refuse a start.
+//   1. A to-do list records what the programs that ran it could deliver. It also records that a process was removed or
+//      disabled, so that each change must be accepted only once.
 //   2. With a record, waiting work is read only if the program has lost or changed something that the record names.
 //   3. The work in logs on other instances is not read. Those instances check it.
 //   4. The first program that holds a saga or outbox to its owner also checks it with PlanCrossingWork.

@@ -34,7 +34,7 @@ function(daybook_random_plans name)
   daybook_random_test(${name} ${files})
 endfunction()
 
-daybook_random_plans(plans continuous-backup copies cluster failing-disk kills query-service-rebuild
+daybook_random_plans(plans continuous-backup copies cluster failing-disk kills labels query-service-rebuild
                      refused-records restore sweeps topics)
 daybook_random_plans(mistakes cluster-mistakes topic-mistakes old-files wrong-files access-mistakes
                      repository-mishaps)

@@ -10,7 +10,8 @@ from tests.system.random.history import Write
 from tests.system.random.plan import Round
 from tests.system.random.workload import GROUPS, Workload
 
-NEEDLESS_REBUILDS = ("rebuilding the read model labels.v1", "rebuilding the tags")
+NEEDLESS_REBUILDS = ("rebuilding the read model labels.v1", "rebuilding the tags",
+                     '"projection":"mailing.v1","cause":"the rows differ')
 
 
 class LabelRounds:

@@ -33,7 +33,7 @@ FAULTS = {
     "freeze_follower": "continuous_backup", "kafka_refuses": "topics", "hoarded_connections": "few_files",
 }
 # These change which labels On, TagsOf and a statement count, without a new name or version.
-FILTERS = dict.fromkeys(("wider_filter",), "labels")
+FILTERS = dict.fromkeys(("wider_filter", "narrower_filter", "rare_filter"), "labels")
 RELEASES = FILTERS | {"new_fold": "", "forgotten_fold": "", "new_placement": "partitions", "new_command_name": "outbox"}
 # A part of a data directory is rolled back, deleted, or taken from another installation. "folders" means the log and
 # the read models, and "volume" includes the files beside them.

@@ -111,7 +111,8 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_recipes_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS recipes_test/v1/recipes.proto)
   daybook_test(recipes_test SOURCES tests/outbox_letters_test.cc tests/outbox_test.cc tests/recipes_test.cc
-    DEPS daybook::app daybook::http_testing daybook::testing daybook_recipes_test_proto)
+                                    tests/tag_check_test.cc
+    DEPS daybook::app daybook::http_testing daybook::testing daybook_recipes_test_proto daybook_test_proto)
   daybook_add_protos(daybook_versioning_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS daybook_test/v1/changes.proto versioning_test/v1/contacts.proto)
   daybook_test(versioning_test SOURCES tests/schema_changes_test.cc tests/versioning_test.cc

@@ -252,7 +252,7 @@ class UpgradeTest(Case):
         self.assert_release(5, 0)
         self.assertEqual(self.sql("SELECT xmin_ FROM wallet"), "0")
         self.sql("ALTER TABLE wallet ADD old int")
-        for comment, rebuilds in (("Our own", 0), ("Added by a query service of Daybook", 0), ("Written by Daybook", 1)):
+        for comment, rebuilds in (("Ours", 0), ("Added by a query service of Daybook", 0), ("Written by Daybook", 1)):
             self.sql(f"COMMENT ON COLUMN wallet.old IS '{comment}'")
             service = self.start("--partitions=2")
             service.deposit("a", 1)

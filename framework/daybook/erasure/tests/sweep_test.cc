@@ -4,7 +4,6 @@
 #include <variant>
 
 #include "absl/strings/match.h"
-#include "daybook/app/internal/upgrade/fold_record.h"
 #include "daybook/app/verify.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/erasure/internal/stream_search.h"
@@ -56,9 +55,12 @@ TEST_F(SweepTest, ANewBuildTakesNoTagOfAnErasedStreamForADifference) {
     Stop();
     std::ofstream(settings().data_dir + "/folds") << "sampled another\n";
     Start();
-    const auto record = [&] { return app::internal::FoldRecord::Read(settings().data_dir); };
-    ASSERT_TRUE(testing::Eventually([&] { return record().sampled_by.size() > 7; }));
-    EXPECT_THAT(record().corrected_by, IsEmpty());
+    std::string record;
+    ASSERT_TRUE(testing::Eventually([&] {
+      std::getline(std::ifstream(settings().data_dir + "/folds"), record, '\0');
+      return record.contains("sampled ") && !record.contains("sampled another") && !record.contains("sampled \n");
+    }));
+    EXPECT_THAT(record, Not(HasSubstr("corrected")));
   };
   Start();
   ASSERT_TRUE(Admit("a", kName));

@@ -1,5 +1,4 @@
 // A release's TagsOf no longer returns tags that are stored.
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -13,13 +12,10 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
 #include "daybook/app/internal/upgrade/fold_record.h"
-#include "daybook/app/internal/upgrade/log_sample.h"
-#include "daybook/app/internal/upgrade/tag_check.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/runtime/tests/named_releases.h"
-#include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/tests/cluster_instance.h"
@@ -29,6 +25,8 @@ namespace {
 
 namespace pb = runtime::pb;
 using runtime::Named;
+
+constexpr std::uint64_t kMoreThanAPage = 2100;
 
 // The variables stand for the code of a release.
 struct Owned : Named {
@@ -80,11 +78,11 @@ class ChangedTagsTest : public ::testing::Test {
   // Leaves a claim of "ada" at position 1, and its release more than a page later.
   void ClaimAndRelease() {
     ASSERT_EQ(Do(runtime::Open("ada")), "");
-    for (std::uint64_t i = 0; i < app::internal::kLogPageEvents; ++i) {
+    for (std::uint64_t i = 0; i < kMoreThanAPage; ++i) {
       engine_->executor<Owned>().Execute("other", runtime::Deposit(0, absl::StrCat(i)), {}, [](const auto&) {});
     }
     ASSERT_EQ(Do(runtime::Deposit(0, "ada")), "");
-    ASSERT_GT(Find("ada").value(), app::internal::kLogPageEvents);
+    ASSERT_GT(Find("ada").value(), kMoreThanAPage);
   }
 
   const testing::TemporaryDirectory directory_;
@@ -151,35 +149,6 @@ TEST_F(ChangedTagsTest, AReplicaThatIsBuiltFromTheJournalLosesItsSurplusTags) {
   Start();
   EXPECT_EQ(Find("ada"), Position());
   EXPECT_EQ(Claim("ada"), "");
-}
-
-// Each step of a repair is checked alone, because a kill may follow it.
-TEST_F(ChangedTagsTest, ARepairRemovesNoTagTooEarlyAndNoneThatItCannotJudge) {
-  const auto log = store::OpenRocksEventStore({.path = data_}).value();
-  const auto append = [&](const char* category, const std::string& type, const std::string& data, const char* tag) {
-    store::Batch batch;
-    batch.appends.push_back({StreamId(category, "1"), store::ExpectedRevision::Any(), {{type, "", data, {tag}}}});
-    ASSERT_TRUE(log->Append(batch).ok());
-  };
-  pb::Opened opened;
-  opened.set_owner("ada");
-  append("named", codec::TypeName<pb::Opened>(), opened.SerializeAsString(), "owner:ada");
-  append("named", codec::TypeName<pb::Deposited>(), "", "owner:ada");
-  append("named", codec::TypeName<pb::Deposited>(), "", "owner:eve");
-  append("named", "later.v1.Claimed", "", "of a later release");
-  append("other", codec::TypeName<pb::Deposited>(), "", "of another program");
-  Owned::tags_releases = false;
-  App app({.name = "owners", .about = "Owners.", .version = "1"});
-  app.Add<Owned>();
-  const app::internal::TagCheck check = {app.aggregates(), *log, *log};
-  ASSERT_EQ(check.Retag({}), absl::OkStatus());
-  EXPECT_EQ(log->FindTag("owner:ada").value(), Position(1));
-  append("named", codec::TypeName<pb::Deposited>(), "", "owner:ada");  // from a leader of the previous release
-  ASSERT_EQ(check.RemoveSurplus({}), absl::OkStatus());
-  EXPECT_EQ(log->FindTag("owner:ada").value(), Position(6));
-  EXPECT_EQ(log->FindTag("owner:eve").value(), Position());
-  EXPECT_EQ(log->FindTag("of a later release").value(), Position(4));
-  EXPECT_EQ(log->FindTag("of another program").value(), Position(5));
 }
 
 }  // namespace

@@ -128,6 +128,7 @@ def check_operations(instances: Instances) -> None:
 def check_instance_without_provider(instances: Instances) -> None:
     """It would leave changed names unscreened in the partitions that it leads, so it needs --cluster_retired."""
     flags = [flag for flag in instances.flags if not flag.startswith("--screening_url")]
+    flags.append("--accept_schema_changes=screening")  # it copies the to-do list of a peer
     with Service(instances.binary, f"{instances.directory}/without-provider", *flags, until=Service.SERVING) as service:
         service.wait_unready("--cluster_retired=screening")
         service.wait_line("a process manager that has run on this log is disabled")
@@ -136,7 +137,7 @@ def check_instance_without_provider(instances: Instances) -> None:
             assert instances.services.pop(number).stop(60) == 0
         shown = json.loads(service.request("GET", "/cluster", edge="admin")[2])
         assert not any(one["here"] for one in shown["partitions"]) and "--cluster_retired" in shown["summary"], shown
-    instances.flags = [*flags, "--cluster_retired=screening", "--accept_schema_changes=screening"]
+    instances.flags = [*flags, "--cluster_retired=screening"]
     instances.start(0)
     wait_for(lambda: instances.owner_of(0) == 0, "an instance that has retired the manager leads")
 

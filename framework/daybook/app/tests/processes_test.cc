@@ -143,7 +143,7 @@ TEST_F(ProcessesTest, APauseBeyondTheOutcomeRetentionIsLogged) {
   }
 }
 
-TEST_F(ProcessesTest, RemovingAProcessManagerWarnsOnceOfInstancesThatWaitForEvents) {
+TEST_F(ProcessesTest, RemovingAProcessManagerIsRefusedOnceIfInstancesWaitForEvents) {
   const testing::TemporaryDirectory directory;
   EngineOptions options;
   options.data_dir = directory.path();
@@ -157,12 +157,11 @@ TEST_F(ProcessesTest, RemovingAProcessManagerWarnsOnceOfInstancesThatWaitForEven
       return engine->store().Head({"parcel", "a"})->revision == Revision(2) && list->Get("ka")->has_value();
     }));
   }
-  for (const bool is_first : {true, false}) {
-    ::testing::internal::CaptureStderr();
-    EXPECT_EQ(MakeParcelApp().Open(options).status(), absl::OkStatus());
-    const std::string log = ::testing::internal::GetCapturedStderr();
-    EXPECT_EQ(log.find("scales. Any instance that waits only for an event") != std::string::npos, is_first) << log;
-  }
+  EXPECT_THAT(MakeParcelApp().Open(options).status().ToString(), HasSubstr("--accept_schema_changes=scales"));
+  options.accept_schema_changes = {"scales"};
+  EXPECT_EQ(MakeParcelApp().Open(options).status(), absl::OkStatus());
+  options.accept_schema_changes.clear();
+  EXPECT_EQ(MakeParcelApp().Open(options).status(), absl::OkStatus());
 }
 
 TEST_F(ProcessesTest, EachScrapeCountsTheListsOnce) {

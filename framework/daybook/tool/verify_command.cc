@@ -225,12 +225,13 @@ absl::Status VerifyData(const Arguments& call, const std::string& data, boost::j
 }
 
 // Returns the spans that are not superseded.
-boost::json::array PrintSpans(const Arguments& call, const std::vector<Span>& all, std::ostream& out) {
+boost::json::array PrintSpans(const Arguments& call, const Catalog& catalog, std::ostream& out) {
+  const std::vector<Span> all = catalog.Spans();
   boost::json::array spans;
   for (const Span& span : all) {
     const std::string from = FormatTimestamp(span.from);
     const std::string until = FormatTimestamp(span.until);
-    const bool is_misdated = IsMisdated(span, all);
+    const bool is_misdated = IsMisdated(catalog, all, span);
     if (!span.is_superseded)
       spans.push_back({{"from", from}, {"until", until}, {"name", span.name()}, {"misdated", is_misdated}});
     if (call.Has("json")) continue;
@@ -246,7 +247,7 @@ boost::json::array PrintSpans(const Arguments& call, const std::vector<Span>& al
 absl::Status VerifyRepository(const Arguments& call, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(const Repository repository, Repository::Open(call.words()[0]));
   DAYBOOK_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Read(repository));
-  const boost::json::array spans = PrintSpans(call, catalog.Spans(), out);
+  const boost::json::array spans = PrintSpans(call, catalog, out);
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> faults, CheckObjects(repository, catalog));
   if (!faults.empty()) {
     const boost::json::object result = {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <functional>
 #include <optional>
+#include <ranges>
+#include <string_view>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
@@ -19,15 +21,67 @@ constexpr std::uint64_t kCommitBytesMin = 16;
 
 absl::Duration Between(Timestamp from, Timestamp to) { return ToAbslTime(to) - ToAbslTime(from); }
 
-// How far the span's clock was ahead of the last clock of its process.
-absl::Duration LeadOf(const Span& span, const std::vector<Span>& spans) {
-  const std::optional<ChainOrigin> own = ChainOrigin::Of(span.chain);
-  absl::Duration lead;
-  for (const Span& other : spans) {
-    const std::optional<ChainOrigin> origin = ChainOrigin::Of(other.chain);
-    if (own && origin && origin->process == own->process) lead = own->clock_step - origin->clock_step;
+Timestamp Minus(Timestamp time, absl::Duration lead) { return FromAbslTime(ToAbslTime(time) - lead); }
+
+bool IsStep(absl::Duration difference) { return absl::AbsDuration(difference) >= kClockStepMin; }
+
+// The setting of a process's clock during one chain.
+struct ClockSetting {
+  std::string_view chain;
+  absl::Duration step;  // since the process's start
+  Timestamp until;
+};
+
+// In the order in which the process had them. A chain counts even if only its segments are stored.
+std::vector<ClockSetting> SettingsOf(const Catalog& catalog, const std::vector<Span>& spans,
+                                     const std::string& process) {
+  std::vector<ClockSetting> settings;
+  const auto setting_of = [&](const std::string& chain, Timestamp until) -> std::optional<ClockSetting> {
+    const std::optional<ChainOrigin> origin = chain.contains(process) ? ChainOrigin::Of(chain) : std::nullopt;
+    if (!origin || origin->process != process) return std::nullopt;
+    return ClockSetting{chain, origin->clock_step, until};
+  };
+  for (const Span& span : spans) {
+    if (const auto setting = setting_of(span.chain, span.until)) settings.push_back(*setting);
   }
-  return lead;
+  for (const auto& [chain, segments] : catalog.segments) {
+    const auto setting = setting_of(chain, segments.back().until);
+    if (!setting || std::ranges::contains(settings, setting->chain, &ClockSetting::chain)) continue;
+    const auto is_later = [&](const ClockSetting& other) {
+      return Minus(other.until, other.step) > Minus(setting->until, setting->step);
+    };
+    settings.insert(std::ranges::find_if(settings, is_later), *setting);
+  }
+  return settings;
+}
+
+struct ClockError {
+  absl::Duration lead;     // over the last credible clock of the process; zero if there was no step
+  bool is_undone = false;  // the process had that last clock before, too
+};
+
+ClockError ClockErrorOf(const Catalog& catalog, const std::vector<Span>& spans, const Span& span) {
+  const std::optional<ChainOrigin> origin = ChainOrigin::Of(span.chain);
+  if (!origin) return {};
+  const std::vector<ClockSetting> settings = SettingsOf(catalog, spans, origin->process);
+  const auto own = std::ranges::find(settings, span.chain, &ClockSetting::chain);
+  absl::Duration last = origin->clock_step;
+  for (const ClockSetting& later : std::ranges::subrange(own, settings.end())) {
+    // A step into the future has corrected nothing.
+    if (!IsInFuture(later.until) || IsInFuture(Minus(later.until, later.step - origin->clock_step))) last = later.step;
+  }
+  if (!IsStep(origin->clock_step - last)) return {};
+  const auto is_like_last = [&](const ClockSetting& earlier) { return !IsStep(earlier.step - last); };
+  return {origin->clock_step - last, !IsStep(last) || std::any_of(settings.begin(), own, is_like_last)};
+}
+
+// Whether the other span has a moment with this time. Two chains of one process never share a moment.
+bool AlsoCovers(const Catalog& catalog, const std::vector<Span>& spans, const Span& span, const Span& other,
+                Timestamp time) {
+  if (other.chain.empty()) return false;
+  const absl::Duration lead = ProvenLeadOf(catalog, spans, other);
+  if (lead != absl::ZeroDuration() && other.process() == span.process()) return false;
+  return Minus(other.from, lead) <= time && time < Minus(other.until, lead);
 }
 
 // After a step back, a chain of release 0.5.0 advanced by a microsecond per commit until the clock had caught up.
@@ -79,13 +133,19 @@ absl::Duration LongestCrediblePause(const std::vector<ClockReading>& readings) {
 
 bool IsInFuture(Timestamp time) { return Between(Clock::System().Now(), time) > kClockSkewMax; }
 
-bool IsMisdated(const Span& span, const std::vector<Span>& spans) {
-  return absl::AbsDuration(LeadOf(span, spans)) >= kClockStepMin;
+bool IsMisdated(const Catalog& catalog, const std::vector<Span>& spans, const Span& span) {
+  return IsStep(ClockErrorOf(catalog, spans, span).lead);
+}
+
+absl::Duration ProvenLeadOf(const Catalog& catalog, const std::vector<Span>& spans, const Span& span) {
+  const ClockError error = ClockErrorOf(catalog, spans, span);
+  return error.is_undone ? error.lead : std::min(error.lead, absl::ZeroDuration());
 }
 
 std::string DoubtAbout(const Catalog& catalog, const std::vector<Span>& spans, const Span& span, Timestamp time) {
-  if (const absl::Duration lead = LeadOf(span, spans); lead >= kClockStepMin) {
-    return absl::StrCat("the clock was set back by ", absl::FormatDuration(lead), " after ", span.Describe());
+  if (const absl::Duration lead = ClockErrorOf(catalog, spans, span).lead; IsStep(lead)) {
+    return absl::StrCat("the clock was set ", lead > absl::ZeroDuration() ? "back" : "forward", " by ",
+                        absl::FormatDuration(absl::AbsDuration(lead)), " after ", span.Describe());
   }
   if (IsInFuture(span.until)) return absl::StrCat("the clock of ", span.Describe(), " was ahead of this machine's");
   if (!ChainOrigin::Of(span.chain) && IsBeforeStall(catalog.SegmentsOf(span.chain), time)) {
@@ -93,11 +153,11 @@ std::string DoubtAbout(const Catalog& catalog, const std::vector<Span>& spans, c
   }
   for (const Span& other : spans) {
     if (other.name() == span.name() || other.is_superseded) continue;
-    if (!other.chain.empty() && other.from <= time && time < other.until) {
+    if (AlsoCovers(catalog, spans, span, other, time)) {
       return absl::StrCat("both ", span.Describe(), " and ", other.Describe(),
                           " cover it, because of a clock step or a copy of the service");
     }
-    if (ShowsStepBack(span, other, time) && !IsMisdated(other, spans)) {
+    if (ShowsStepBack(span, other, time) && !IsMisdated(catalog, spans, other)) {
       return absl::StrCat("the clock was set back between ", span.Describe(), " and ", other.Describe());
     }
   }

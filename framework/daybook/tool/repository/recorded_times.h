@@ -18,8 +18,12 @@ namespace daybook::tool {
 // Whether this machine's clock is clearly behind that time.
 bool IsInFuture(Timestamp time);
 
-// Whether the span's process later ran with another setting of the clock.
-bool IsMisdated(const Span& span, const std::vector<Span>& spans);
+// Whether the span's process later ran with another setting of the clock, except for a step into the future.
+bool IsMisdated(const Catalog& catalog, const std::vector<Span>& spans, const Span& span);
+
+// What to subtract from a misdated span's times to compare it with other spans. It is zero after a single step back,
+// because either of the two clocks may then be the right one for the times that both cover.
+absl::Duration ProvenLeadOf(const Catalog& catalog, const std::vector<Span>& spans, const Span& span);
 
 // Says why the span's times do not show which writes came before `time`; "" if they do.
 std::string DoubtAbout(const Catalog& catalog, const std::vector<Span>& spans, const Span& span, Timestamp time);

@@ -1,6 +1,7 @@
 #include "daybook/tool/repository/restore_plan.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
@@ -29,8 +30,7 @@ const Span* LatestSpan(const SpanChoice& spans) {
   return latest;
 }
 
-absl::Status NotCovered(const Repository& repository, const std::vector<Span>& all, const SpanChoice& spans,
-                        Timestamp time) {
+absl::Status NotCovered(const Repository& repository, const SpanChoice& spans, Timestamp time, bool was_stepped) {
   std::optional<Timestamp> earlier;
   std::optional<Timestamp> later;
   for (const Span* const span : spans) {
@@ -41,25 +41,29 @@ absl::Status NotCovered(const Repository& repository, const std::vector<Span>& a
   if (earlier) absl::StrAppend(&text, " The nearest earlier time is ", FormatTimestamp(*earlier), ".");
   if (later) absl::StrAppend(&text, " The nearest later time is ", FormatTimestamp(*later), ".");
   absl::StrAppend(&text, " Pass such a time to --before, or omit it for the latest");
-  if (std::ranges::any_of(all, [&](const Span& span) { return IsMisdated(span, all); })) {
+  if (was_stepped) {
     absl::StrAppend(&text, ". The service's clock was stepped; daybook verify lists the spans with other times");
   }
   return absl::NotFoundError(text);
 }
 
-absl::StatusOr<const Span*> SpanAt(const Repository& repository, const std::vector<Span>& all, const SpanChoice& spans,
+// A misdated span is chosen only if no other covers the time, and its times are not recommended.
+absl::StatusOr<const Span*> SpanAt(const Repository& repository, const SpanChoice& spans, const SpanChoice& misdated,
                                    Timestamp time) {
   const bool is_continuous = std::ranges::any_of(spans, [](const Span* span) { return !span->chain.empty(); });
-  const Span* covering = nullptr;
-  for (const Span* const span : spans) {
-    if (span->from <= time && (span->until >= time || !is_continuous)) covering = span;
+  SpanChoice credible = spans;
+  std::erase_if(credible, [&](const Span* span) { return std::ranges::contains(misdated, span); });
+  for (const SpanChoice& choice : {credible, misdated}) {
+    for (const Span* const span : std::views::reverse(choice)) {
+      if (span->from <= time && (span->until >= time || !is_continuous)) return span;
+    }
   }
-  if (covering == nullptr) return NotCovered(repository, all, spans, time);
-  return covering;
+  return NotCovered(repository, credible, time, !misdated.empty());
 }
 
-absl::StatusOr<const Span*> ChooseSpan(const Repository& repository, const std::vector<Span>& all,
-                                       std::optional<Timestamp> before, const std::string& chosen) {
+absl::StatusOr<const Span*> ChooseSpan(const Repository& repository, const Catalog& catalog,
+                                       const std::vector<Span>& all, std::optional<Timestamp> before,
+                                       const std::string& chosen) {
   if (all.empty()) return absl::NotFoundError(repository.name() + " holds no finished backup");
   SpanChoice spans;
   for (const Span& span : all) {
@@ -69,19 +73,27 @@ absl::StatusOr<const Span*> ChooseSpan(const Repository& repository, const std::
     return absl::NotFoundError(
         absl::StrCat(repository.name(), " has no span ", chosen, ". daybook verify --json lists them"));
   }
-  if (before) return SpanAt(repository, all, spans, *before);
-  return LatestSpan(spans);
+  if (!before) return LatestSpan(spans);
+  SpanChoice misdated;
+  for (const Span* const span : spans) {
+    if (chosen.empty() && IsMisdated(catalog, all, *span)) misdated.push_back(span);
+  }
+  return SpanAt(repository, spans, misdated, *before);
 }
 
 // Returns the other spans of the timeline whose events the restored log must have.
-SpanChoice SpansToContinue(const std::vector<Span>& spans, const Span& span, std::optional<Timestamp> before) {
+SpanChoice SpansToContinue(const Catalog& catalog, const std::vector<Span>& spans, const Span& span,
+                           std::optional<Timestamp> before) {
   SpanChoice earlier;
   for (const Span& other : spans) {
     if (other.name() == span.name() || other.is_superseded || other.last().timeline() != span.last().timeline())
       continue;
     // A clock that was behind for a while gives later events earlier times.
-    const bool is_explained = other.process() == span.process() && IsMisdated(other, spans);
-    if (!before || (other.until <= *before && !is_explained)) earlier.push_back(&other);
+    const auto has_ended = [&](Timestamp time) {
+      if (other.process() == span.process() && IsMisdated(catalog, spans, other)) return false;
+      return ToAbslTime(other.until) - ProvenLeadOf(catalog, spans, other) <= ToAbslTime(time);
+    };
+    if (!before || has_ended(*before)) earlier.push_back(&other);
   }
   return earlier;
 }
@@ -183,7 +195,7 @@ absl::Status WithLastReachable(const absl::Status& error, Timestamp reached) {
 absl::StatusOr<RestorePlan> PlanRestore(const Repository& repository, const Catalog& catalog,
                                         const std::vector<Span>& spans, std::optional<Timestamp> before,
                                         const std::string& chosen) {
-  const absl::StatusOr<const Span*> found = ChooseSpan(repository, spans, before, chosen);
+  const absl::StatusOr<const Span*> found = ChooseSpan(repository, catalog, spans, before, chosen);
   if (!found.ok()) {
     DAYBOOK_RETURN_IF_ERROR(CheckNoneIsUnreadable(catalog, nullptr, before));
     return found.status();
@@ -198,7 +210,7 @@ absl::StatusOr<RestorePlan> PlanRestore(const Repository& repository, const Cata
   if (chosen.empty()) {
     DAYBOOK_RETURN_IF_ERROR(CheckChoice(repository, catalog, spans, span, before));
     if (!before) DAYBOOK_RETURN_IF_ERROR(CheckNoBaseIsMissing(repository, catalog, spans, plan.until));
-    plan.earlier = SpansToContinue(spans, span, before);
+    plan.earlier = SpansToContinue(catalog, spans, span, before);
   }
   DAYBOOK_RETURN_IF_ERROR(AddSegments(repository, catalog, span, plan));
   if (!before) DAYBOOK_RETURN_IF_ERROR(CheckEndIsNotLost(repository, catalog, plan));

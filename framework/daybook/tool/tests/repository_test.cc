@@ -76,10 +76,11 @@ class InterruptedObjects final : public ObjectStore {
 // Runs like the system's clock, plus `step`.
 class SteppedClock final : public Clock {
  public:
-  Timestamp Now() const override { return FromAbslTime(ToAbslTime(Clock::System().Now()) + step); }
-  absl::Duration Monotonic() const override { return MonotonicNow(); }
+  Timestamp Now() const override { return FromAbslTime(ToAbslTime(Clock::System().Now()) + step + skipped); }
+  absl::Duration Monotonic() const override { return MonotonicNow() + skipped; }
 
   absl::Duration step;
+  absl::Duration skipped;  // time that has passed on both clocks
 };
 
 class RepositoryTest : public ::testing::Test {
@@ -118,6 +119,13 @@ class RepositoryTest : public ::testing::Test {
     EXPECT_EQ(segment.Put(repository_, buffer_->Read(end.chain, begin, end.offset).value_or("")), absl::OkStatus());
     buffer_->Release(end.chain, end.offset, CommitBuffer::Base::kStored);
     return segment;
+  }
+
+  // Sets the clock, and adds a span with one event. Returns the time of its end.
+  Timestamp AddSpanAt(absl::Duration step) {
+    clock_.step = step;
+    AddBase();
+    return AddSegment(1).until;
   }
 
   // Returns the number of restored events, or the error.
@@ -537,10 +545,69 @@ TEST_F(RepositoryTest, AfterACorrectedClockStepOnlyTheWrongTimesAreRefused) {
     EXPECT_EQ(Restore({.before = earlier}), absl::StrCat(events));
     EXPECT_EQ(Restore({.before = later}), absl::StrCat(events + 2));
     EXPECT_THAT(Restore({.before = gap}), HasSubstr("clock was stepped"));
-    EXPECT_THAT(Restore({.before = wrong}), AllOf(HasSubstr("clock was set back"), HasSubstr("--span=" + misdated)));
+    EXPECT_THAT(Restore({.before = wrong}), AllOf(HasSubstr("clock was set"), HasSubstr("--span=" + misdated)));
     EXPECT_EQ(Restore({.before = wrong, .span = misdated}), absl::StrCat(events + 1));
   }
   EXPECT_EQ(Restore(), "7");
+}
+
+TEST_F(RepositoryTest, OnlyTheTimesOfAClockThatWasBehindForAWhileAreRefused) {
+  const Timestamp earlier = AddSpanAt(absl::ZeroDuration());
+  AddSpanAt(-absl::Seconds(40));
+  const std::string misdated = SpanName();
+  clock_.skipped = absl::Seconds(45);  // the span now overlaps the earlier one, and ends after it
+  const Timestamp wrong = AddSegment(1).until;
+  const Timestamp later = AddSpanAt(absl::ZeroDuration());
+  EXPECT_THAT(Restore({.before = wrong}), AllOf(HasSubstr("clock was set forward"), HasSubstr("--span=" + misdated)));
+  EXPECT_EQ(Restore({.before = wrong, .span = misdated}), "4");
+  EXPECT_EQ(Restore({.before = earlier}), "2");
+  EXPECT_EQ(Restore({.before = later}), "5");
+  EXPECT_THAT(Restore({.before = FromAbslTime(ToAbslTime(wrong) + absl::Seconds(1))}),
+              HasSubstr("nearest earlier time is " + FormatTimestamp(earlier)));
+}
+
+TEST_F(RepositoryTest, ATimeThatAClockShowedWhileItWasAheadIsRestoredFromTheCorrectedSpan) {
+  AddSpanAt(absl::ZeroDuration());
+  AddSpanAt(absl::Seconds(10));
+  clock_.skipped = absl::Seconds(20);
+  AddSegment(1);
+  const Timestamp both = AddSpanAt(absl::ZeroDuration());
+  EXPECT_EQ(Restore({.before = both}), "5");
+}
+
+TEST_F(RepositoryTest, OnlyTheTimesOfAClockThatWasBehindFromTheStartAreRefused) {
+  const Timestamp earlier = AddSpanAt(absl::ZeroDuration());
+  clock_.step = -absl::Hours(1);
+  StartChain();
+  const Timestamp wrong = AddSpanAt(clock_.step);
+  const Timestamp later = AddSpanAt(absl::ZeroDuration());
+  EXPECT_THAT(Restore({.before = wrong}), HasSubstr("clock was set forward"));
+  EXPECT_EQ(Restore({.before = earlier}), "2");
+  EXPECT_EQ(Restore({.before = later}), "4");
+}
+
+TEST_F(RepositoryTest, AStepForwardCountsBeforeItsChainHasABase) {
+  clock_.step = -absl::Hours(1);
+  StartChain();
+  const Timestamp wrong = AddSpanAt(clock_.step);
+  clock_.step = absl::ZeroDuration();
+  AddSegment(1);
+  EXPECT_THAT(Restore({.before = wrong}), HasSubstr("clock was set forward"));
+}
+
+TEST_F(RepositoryTest, AStepIntoTheFutureLeavesTheEarlierTimesRestorable) {
+  const Timestamp earlier = AddSpanAt(absl::ZeroDuration());
+  const Timestamp wrong = AddSpanAt(absl::Hours(1));
+  EXPECT_EQ(Restore({.before = earlier}), "2");
+  EXPECT_THAT(Restore({.before = wrong}), HasSubstr("ahead of this machine's"));
+}
+
+TEST_F(RepositoryTest, AfterASingleStepBackATimeThatBothSpansCoverIsRefused) {
+  const Timestamp both = AddSpanAt(absl::ZeroDuration());
+  AddSpanAt(-absl::Seconds(40));
+  clock_.skipped = absl::Seconds(45);
+  AddSegment(1);
+  EXPECT_THAT(Restore({.before = FromAbslTime(ToAbslTime(both) - absl::Microseconds(1))}), HasSubstr("cover it"));
 }
 
 TEST_F(RepositoryTest, AClockThatIsSetBackBetweenTwoProcessesMakesTheirTimesDoubtful) {

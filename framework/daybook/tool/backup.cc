@@ -172,7 +172,7 @@ absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, c
   absl::StatusOr<EarlierBackups> split = SplitByHistory(next, earlier);
   if (absl::IsDataLoss(split.status())) return SourceIsDamaged(split.status().message());
   DAYBOOK_RETURN_IF_ERROR(split.status());
-  DAYBOOK_ASSIGN_OR_RETURN(const Ruling ruling, AdmitToFolder(next, kind, folder, *split, options.supersede));
+  DAYBOOK_ASSIGN_OR_RETURN(const Ruling ruling, AdmitToFolder(next, kind, folder, *split, options));
   DAYBOOK_RETURN_IF_ERROR(CheckIsConsistent(next, options.if_inconsistent, "It was not stored."));
   made.warning = ruling.warning;
   made.backup = {folder / FolderOf(source.taken_at()), std::move(next.list)};

@@ -26,6 +26,7 @@ struct BackupOptions {
   std::optional<std::uint64_t> keep = std::nullopt;
   std::string supersede = {};  // a backup or a conflict, to be settled in favour of this source
   IfInconsistent if_inconsistent = IfInconsistent::kRefuse;
+  std::string accept_timeline = {};  // a timeline that may follow the newest backup's
 };
 
 // Makes a backup of `source` as a new folder in `to`, named after its time. Tables that the last backup there has, too,
@@ -35,7 +36,8 @@ struct BackupOptions {
 // None is removed while a conflict is open. A failed backup removes none, and leaves at most the record of a conflict.
 //   kFailedPrecondition   `to` is inside the source, or another backup is being written there; or the logs lack events
 //                         that the source's read models, its history file or the newest backup have; or as
-//                         CheckIsConsistent
+//                         CheckIsConsistent and CheckTimelineIsAccepted
+//   kUnavailable          as CheckHasBegunTimeline
 //   kDataLoss             a store cannot be opened, or a table that no earlier backup has is damaged
 absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, const std::filesystem::path& to,
                                   const BackupOptions& options);

@@ -52,13 +52,15 @@ are not copied again. Run it on the machine of the service, as its user or as ro
 In a cluster, back up a running instance that reaches Kafka. Any other backup of several partitions is possibly
 inconsistent, and is refused. An instance with --copies must be running, and gets the other partitions from its peers.
 
-It refuses a log that lacks events of its read models or of the newest backup, unless it was restored or promoted. Such
-a log may be the real one, so restores then refuse to choose. Give each service a folder or repository of its own.
+It refuses a log that lacks events of its read models or of the newest backup. Such a log may be the real one, so
+restores then refuse to choose. A service that was restored or promoted needs --accept_timeline once. Give each service
+a folder or repository of its own.
 
   --keep=NUMBER           afterwards, remove the oldest backups until this many are left. Backups with data that the new
                           one lacks are kept, and do not count. The last consistent backup is never removed
   --supersede=NAME        declare this service the real one, after it or a copy of it was refused. The refusal, or that
                           of a restore, prints the name
+  --accept_timeline=ID    continue the backups with a service that was restored or promoted. Its refusal prints the id
   --accept_inconsistent   store a possibly inconsistent backup
   --json                  print the result as JSON
 
@@ -66,7 +68,6 @@ For a repository:
 
   --init                    create the repository. Use it only once: a wrong encryption password looks like a new bucket
   --keep_for=TIME           remove what no restore within this time needs, such as 7d; the minimum is 1d
-  --accept_timeline=ID      continue the repository with a service that was restored or promoted
   --erasure_register=FILE   read the service's erasure register here, instead of in its data directory
   --full                    upload every file again, for example after daybook verify has found damage
   --follow                  keep running, and upload commits every few seconds. The service must be a single instance
@@ -116,13 +117,16 @@ absl::Status RefuseOptions(const Arguments& call, std::initializer_list<const ch
 }
 
 absl::Status BackUpToFolder(const Arguments& call, std::ostream& out) {
-  DAYBOOK_RETURN_IF_ERROR(RefuseOptions(call, {"keep_for", "accept_timeline", "erasure_register", "full"},
+  DAYBOOK_RETURN_IF_ERROR(RefuseOptions(call, {"keep_for", "erasure_register", "full"},
                                         "needs a repository. To create one in an empty folder, add --init"));
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::uint64_t> keep, call.Number("keep", 1));
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<DataSource> source, DataSource::Open(call.words()[0]));
   DAYBOOK_ASSIGN_OR_RETURN(const std::string catch_up_error, source->CatchUp());
-  const absl::StatusOr<Backup> made = MakeBackup(*source, call.words()[0], call.words()[1],
-                                                 {keep, call.Value("supersede").value_or(""), IfInconsistentIn(call)});
+  const BackupOptions options = {.keep = keep,
+                                 .supersede = call.Value("supersede").value_or(""),
+                                 .if_inconsistent = IfInconsistentIn(call),
+                                 .accept_timeline = call.Value("accept_timeline").value_or("")};
+  const absl::StatusOr<Backup> made = MakeBackup(*source, call.words()[0], call.words()[1], options);
   DAYBOOK_RETURN_IF_ERROR(WithCatchUpError(made.status(), catch_up_error));
   PrintBackup(*made, catch_up_error, call, out);
   return absl::OkStatus();

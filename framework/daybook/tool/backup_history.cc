@@ -142,10 +142,6 @@ absl::Status CheckTimeline(const FoundBackup& next, SourceKind kind, const Found
     // Damage in an earlier backup must not prevent a new one. In a repository, only its marks can be compared.
     if (HaveSameHistory(next, newest).value_or(!newest.is_in_repository)) return absl::OkStatus();
   }
-  if (kind == SourceKind::kNotYetStarted) {
-    return RefuseBackup(next, "was restored or promoted, and has not begun its new timeline", newest,
-                        "Start the service first. If it does not become ready, its /readyz names the next step");
-  }
   if (is_abandoned) {
     return RefuseBackup(next, "is on a timeline that a restore has abandoned", newest,
                         absl::StrCat("Check which of the two services is in use. ", kUseAnotherFolder));
@@ -231,6 +227,23 @@ absl::Status CheckMayAdd(const FoundBackup& next, SourceKind kind, const std::ve
   }
   if (!HaveSameOrigin(next.list, newest.list)) return RefuseForeign(next, newest);
   return CheckTimeline(next, kind, newest, earlier);
+}
+
+absl::Status CheckHasBegunTimeline(const FoundBackup& next, SourceKind kind) {
+  if (kind != SourceKind::kNotYetStarted) return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat(next.list.source, " was restored or promoted, and has not begun its new timeline. No backup was ",
+                   "made. Start the service first. If it does not become ready, its /readyz names the next step"));
+}
+
+absl::Status CheckTimelineIsAccepted(const FoundBackup& next, const FoundBackup& newest, const std::string& accepted,
+                                     const std::string& place) {
+  const std::string timeline = store::internal::FormatTimeline(next.list.timeline());
+  if (next.list.timeline() == newest.list.timeline() || timeline == accepted) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(next.list.source, " was restored or promoted, and is on the new timeline ", timeline,
+                   ". No backup was made. If it has replaced the service that ", place,
+                   " protects, add --accept_timeline=", timeline, ". Back up a trial restore elsewhere"));
 }
 
 absl::StatusOr<EarlierBackups> SplitByHistory(const FoundBackup& next, std::vector<FoundBackup> earlier) {

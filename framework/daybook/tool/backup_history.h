@@ -11,9 +11,9 @@
 // How the backups in a folder relate to each other. One backup continues another if it has all of its events.
 //
 // Invariants of a folder:
-//   1. A backup is added only if it continues the newest one, has forked a new timeline from their common history, or
-//      comes from a replica that lags, or if an operator chooses it (conflicts.h). So the backup that was added
-//      last is of the newest timeline.
+//   1. A backup is added only if it continues the newest one, has forked a new timeline from their common history that
+//      an operator accepts, or comes from a replica that lags, or if an operator chooses it (conflicts.h). So the
+//      backup that was added last is of the newest timeline.
 //   2. A backup is pruned only in favour of one that continues it.
 //
 // Lists of backups are sorted as by BackupsIn. Thread safety: free functions.
@@ -41,6 +41,14 @@ enum class SourceKind : std::uint8_t {
 // kFailedPrecondition, with a safe next step, if adding `next` would break invariant 1. It has marks, and its path is
 // the directory that is being backed up.
 absl::Status CheckMayAdd(const FoundBackup& next, SourceKind kind, const std::vector<FoundBackup>& earlier);
+
+// kUnavailable for kNotYetStarted: its backups would bring a timeline that nobody has accepted.
+absl::Status CheckHasBegunTimeline(const FoundBackup& next, SourceKind kind);
+
+// kFailedPrecondition unless `next` is on the timeline of `newest`, or on the one that the operator has `accepted`.
+// `place` names the folder or repository.
+absl::Status CheckTimelineIsAccepted(const FoundBackup& next, const FoundBackup& newest, const std::string& accepted,
+                                     const std::string& place);
 
 struct EarlierBackups {
   std::vector<FoundBackup> continued;  // by `next`; the oldest first

@@ -54,19 +54,21 @@ Rival RivalInFolder(const FoundBackup& next, const FoundBackup& newest, const Ea
 }  // namespace
 
 absl::StatusOr<Ruling> AdmitToFolder(FoundBackup& next, SourceKind kind, const std::filesystem::path& folder,
-                                     const EarlierBackups& split, const std::string& supersede) {
+                                     const EarlierBackups& split, const BackupOptions& options) {
   const std::vector<FoundBackup> earlier = WithoutSuperseded(BackupsIn(folder));
   if (earlier.empty()) return Ruling();
+  DAYBOOK_RETURN_IF_ERROR(CheckHasBegunTimeline(next, kind));
   const absl::Status may_add = CheckMayAdd(next, kind, earlier);
   FoundBackup newest = NewestOf(earlier);
   const bool is_copy = AddMarks(newest).ok() && IsCopyOf(next.list, newest.list);
-  if (!is_copy || kind == SourceKind::kNotYetStarted) DAYBOOK_RETURN_IF_ERROR(may_add);
+  if (!is_copy) DAYBOOK_RETURN_IF_ERROR(may_add);
+  DAYBOOK_RETURN_IF_ERROR(CheckTimelineIsAccepted(next, newest, options.accept_timeline, folder));
   std::vector<std::string> superseded = earlier.back().list.supersedes;
   const std::vector<FoundBackup> contradicted = Contradicted(next.list, split.others, superseded);
   const Rival rival =
       may_add.ok() ? Rival{.name = BackupName(newest)} : RivalInFolder(next, newest, split, contradicted);
   DAYBOOK_ASSIGN_OR_RETURN(const Conflicts conflicts, ReadFolderConflicts(folder));
-  DAYBOOK_ASSIGN_OR_RETURN(Ruling ruling, conflicts.Rule(next, rival, supersede, folder));
+  DAYBOOK_ASSIGN_OR_RETURN(Ruling ruling, conflicts.Rule(next, rival, options.supersede, folder));
   if (!ruling.is_accepted) {
     DAYBOOK_RETURN_IF_ERROR(StoreConflictRecords(folder, ruling.records));
     const std::string cause =

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "daybook/tool/backup.h"
 #include "daybook/tool/backup_history.h"
 #include "daybook/tool/conflicts.h"
 
@@ -13,10 +14,11 @@
 // Thread safety: free functions. Those that write need the folder's lock.
 namespace daybook::tool {
 
-// Like CheckMayAdd, but it records the conflict that a refusal reveals, and obeys `supersede`. For an accepted backup,
-// it sets BackupList::supersedes. `split` has all backups of the folder.
+// Like CheckMayAdd, but it records the conflict that a refusal reveals, and obeys the operator's choices of a timeline
+// and of what to supersede. For an accepted backup, it sets BackupList::supersedes. `split` has all backups of the
+// folder.
 absl::StatusOr<Ruling> AdmitToFolder(FoundBackup& next, SourceKind kind, const std::filesystem::path& folder,
-                                     const EarlierBackups& split, const std::string& supersede);
+                                     const EarlierBackups& split, const BackupOptions& options);
 
 absl::Status StoreConflictRecords(const std::filesystem::path& folder, const ConflictRecords& records);
 

@@ -39,6 +39,9 @@ spec:
                 - {{ include "daybook.backupAddress" . }}
                 - /backup/{{ .Release.Name }}
                 - --keep={{ int .Values.backup.keep }}
+                {{- with .Values.backup.acceptTimeline }}
+                - --accept_timeline={{ . }}
+                {{- end }}
                 - --peer_secret_file=/secrets/peer/secret
                 {{- if .Values.tls.adminSecret }}
                 - --ca_file=/admin/ca.crt

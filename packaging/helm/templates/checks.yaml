@@ -86,7 +86,10 @@
 {{- if ne (empty .backup.repository) (empty .backup.rcloneSecret) }}
 {{- fail "Set both backup.repository and backup.rcloneSecret, or neither." }}
 {{- end }}
-{{- range $name := list "continuous" "init" "acceptTimeline" }}
+{{- if and .backup.acceptTimeline (not (or .backup.claim .backup.repository)) }}
+{{- fail "backup.acceptTimeline needs backup.claim or backup.repository." }}
+{{- end }}
+{{- range $name := list "continuous" "init" }}
 {{- if and (get $.Values.backup $name) (not $.Values.backup.repository) }}
 {{- fail (printf "backup.%s needs backup.repository." $name) }}
 {{- end }}

@@ -48,6 +48,7 @@ class ValuesTest(unittest.TestCase):
             "backup.repository": {"backup": REPOSITORY | {"repository": "s3://accounts"}},
             "rcloneSecret": {"backup": REPOSITORY | {"rcloneSecret": ""}},
             "continuous needs backup.repository": {"backup": {"continuous": True}},
+            "acceptTimeline needs": {"backup": {"acceptTimeline": "1f"}},
             "one destination": {"backup": REPOSITORY | {"claim": "c"}},
             "cluster's journal": {"backup": CONTINUOUS, "cluster": {"journal": "j"}, "kafka": {"brokers": "k:1"}},
             "query services": {"backup": CONTINUOUS, "settings": {"queries_only": True}},
@@ -74,6 +75,10 @@ class ValuesTest(unittest.TestCase):
         pod = objects["StatefulSet/accounts"]["spec"]["template"]["spec"]
         self.assertEqual([one["name"] for one in pod.get("initContainers", []) + pod["containers"]], ["restore"])
         self.assertTrue(objects["CronJob/accounts-backup"]["spec"]["suspend"])
+
+    def test_the_job_of_a_claim_accepts_a_timeline(self) -> None:
+        job = render({"backup": {"claim": "c", "acceptTimeline": "1f"}})["CronJob/accounts-backup"]
+        self.assertIn("--accept_timeline=1f", str(job))
 
     def test_only_init_creates_a_log_and_it_runs_no_service(self) -> None:
         values = {"replicas": 3, "cluster": {"journal": "j"}, "kafka": {"brokers": "k:1"}, "backup": {"claim": "c"}}

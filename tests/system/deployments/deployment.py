@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import subprocess
 import time
 from collections.abc import Callable, Sequence
@@ -111,8 +112,14 @@ class Deployment:
         self.wait_until_ready()
 
     def back_up(self) -> None:
+        """Accepts the timeline that an earlier restore has started."""
         self.backups.mkdir(mode=0o700, exist_ok=True)
-        run_tool("backup", self.instances[0].admin, self.backups)
+        backup = ("backup", self.instances[0].admin, str(self.backups))
+        first = subprocess.run([TOOL, *backup], capture_output=True, text=True, timeout=120, check=False)
+        if first.returncode != 0:
+            advice = re.findall(r"--accept_timeline=\w+", first.stderr)
+            assert advice, first.stderr
+            run_tool(*backup, *advice)
         run_tool("verify", self.backups)
 
     def restore(self, repeat_erasures: Callable[[], None] = lambda: None) -> None:

@@ -5,6 +5,7 @@
 
 import json
 import pathlib
+import re
 import shutil
 import urllib.request
 import uuid
@@ -31,8 +32,8 @@ class HistoryTest(case.ParcelsCase):
             self.assertEqual(status, 201, body)
         return f"/parcels/{json.loads(body)['id']}"
 
-    def back_up(self, code: int = 0) -> str:
-        return self.daybook("backup", self.admin, str(self.backups), "--keep=1", code=code)
+    def back_up(self, *options: str, code: int = 0) -> str:
+        return self.daybook("backup", self.admin, str(self.backups), "--keep=1", *options, code=code)
 
     def run_on(self, data: pathlib.Path, *settings: str, code: int) -> str:
         done = run_program(self.PARCELS, "1", f"--data_dir={data}", *settings, code=code)
@@ -65,7 +66,8 @@ class HistoryTest(case.ParcelsCase):
         self.run_on(self.data, "--verify", code=0)
         self.start(1)
         self.daybook("verify", self.admin)
-        self.assertIn("kept, because", self.back_up())
+        [advice] = re.findall(r"--accept_timeline=\w+", self.back_up(code=1))
+        self.assertIn("kept, because", self.back_up(advice))
         self.assertEqual(len(list(self.backups.iterdir())), 2)
 
     def test_a_lost_directory_with_one_new_write_replaces_no_backup(self) -> None:

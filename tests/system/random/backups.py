@@ -1,6 +1,7 @@
 """Backups and restores, of the service and of its database."""
 
 import contextlib
+import re
 import subprocess
 import time
 from collections.abc import Iterator
@@ -19,12 +20,19 @@ class Backups:
         self.branches, self.deployment, self.report = branches, branches.deployment, branches.report
         self.folder = self.deployment.folder / "backups"
         self._begun_at = 0.0  # the last backup has every write that was acknowledged before
+        self._accepted = ""  # the last --accept_timeline
         self._dump = ""
 
     def back_up(self, target: int) -> None:
+        """The operator accepts a new timeline, which a restore, a promotion or a mistake may have started."""
         def attempt() -> str:
             self._begun_at = time.monotonic()
-            return tool_problem("backup", self.deployment.instance(target).address("admin"), self.folder, "--keep=1")
+            backup = ("backup", self.deployment.instance(target).address("admin"), self.folder, "--keep=1")
+            if advice := re.findall(r"--accept_timeline=\w+", problem := tool_problem(*backup)):
+                self.report.note(f"the operator backs up with {advice[0]}")
+                self._accepted = advice[0]
+                return tool_problem(*backup, *advice)
+            return problem
 
         self.folder.mkdir(mode=0o700, exist_ok=True)
         self.report.require(6, "tool_fails", attempt)
@@ -63,8 +71,11 @@ class Backups:
             with node.stopped():
                 self._restore_files(node)
             return
+        accepted = self._accepted
         self.branches.rewind(lambda: self._restore_files(node))
         self.renew()
+        if self._accepted == accepted:
+            self.report.violate(7, "timeline_accepted", "the folder continues with a restored service unasked")
 
     def _restore_files(self, node: Node) -> float:
         with node.moved_aside():

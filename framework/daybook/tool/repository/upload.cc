@@ -104,25 +104,16 @@ absl::Status Upload::CheckHistory() {
     if (absl::IsUnavailable(error) || (is_newest && !absl::IsDataLoss(error))) return error;
   }
   if (catalog_.backups.empty()) return absl::OkStatus();
-  if (kind == SourceKind::kNotYetStarted) {  // its segments would bring a timeline that nobody has accepted
-    return absl::UnavailableError(absl::StrCat(options_.service,
-                                               " was restored or promoted, and has not begun its new ",
-                                               "timeline. No backup was made. Wait until the service is ready"));
-  }
+  DAYBOOK_RETURN_IF_ERROR(CheckHasBegunTimeline(next_, kind));
   const std::vector<Span> spans = catalog_.Spans();
   DAYBOOK_ASSIGN_OR_RETURN(Succession succession, FindSuccession(next_, spans));
   const bool has_caught_up = IsAdminAddress(options_.service) && catch_up_error_.empty();
   const bool lags = kind == SourceKind::kReplica && !has_caught_up && succession.is_behind;
   if (lags) succession.rival.relation = Rival::Relation::kExplained;
   DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(next_, kind, lags ? catalog_.backups : succession.others));
-  const std::string timeline = store::internal::FormatTimeline(next_.list.timeline());
-  if (next_.list.timeline() == catalog_.backups.back().list.timeline() || timeline == options_.accept_timeline) {
-    return CheckSuccession(std::move(succession));
-  }
-  return absl::FailedPreconditionError(
-      absl::StrCat(options_.service, " was restored or promoted, and is on the new timeline ", timeline,
-                   ". No backup was made. If ", "it has replaced the service that ", repository_.name(),
-                   " protects, add --accept_timeline=", timeline, ". Back up a trial restore elsewhere"));
+  DAYBOOK_RETURN_IF_ERROR(
+      CheckTimelineIsAccepted(next_, catalog_.backups.back(), options_.accept_timeline, repository_.name()));
+  return CheckSuccession(std::move(succession));
 }
 
 absl::Status Upload::CheckSuccession(Succession succession) {

@@ -42,6 +42,13 @@ class BackupHistoryTest : public ::testing::TestWithParam<Release> {
     out_.str("");
     return std::string(BackupCommand().run({service.data, backups_, option, "--accept_inconsistent"}, out_).message());
   }
+  // Expects a refusal, and follows its advice.
+  std::string BackupAsNewTimeline(const StoredService& service) {
+    const std::string refusal = Backup(service);
+    const std::size_t option = refusal.find("--accept_timeline=");
+    if (option == std::string::npos) return "no advice in: " + refusal;
+    return Backup(service, refusal.substr(option, refusal.find('.', option) - option));
+  }
   // Adds a backup without any check, as if the clock showed `taken_at`.
   fs::path AddBackup(const StoredService& service, const std::string& taken_at = "") {
     EXPECT_EQ(BackupCommand().run({service.data, Path("single"), "--accept_inconsistent"}, out_), absl::OkStatus());
@@ -116,7 +123,7 @@ TEST_P(BackupHistoryTest, ADirectoryThatWasRolledBackIsRefusedUntilItIsPromoted)
   ASSERT_EQ(PromoteCommand().run({service_.data}, out_), absl::OkStatus());
   EXPECT_THAT(Backup(service_), HasSubstr("Start the service first"));
   service_.Run(0);
-  ASSERT_EQ(Backup(service_), "");
+  ASSERT_EQ(BackupAsNewTimeline(service_), "");
   EXPECT_THAT(Events(), ElementsAre(4, 5));
 }
 
@@ -176,7 +183,7 @@ TEST_P(BackupHistoryTest, BackupsContinueAfterEachRestoreAndKeepTheAbandonedTime
   const fs::path abandoned = AddBackup(service_, kFuture);
   const StoredService first = Restore(Path("offsite"), "first");
   first.Run(0);
-  ASSERT_EQ(Backup(first), "");
+  ASSERT_EQ(BackupAsNewTimeline(first), "");
   EXPECT_EQ(NewestEvents(), 2U);
   first.Run(3);
   ASSERT_EQ(Backup(first), "");
@@ -187,10 +194,25 @@ TEST_P(BackupHistoryTest, BackupsContinueAfterEachRestoreAndKeepTheAbandonedTime
 
   const StoredService second = Restore(Path("offsite"), "second");  // a sibling of the first timeline
   second.Run(1);
-  ASSERT_EQ(Backup(second), "");
+  ASSERT_EQ(BackupAsNewTimeline(second), "");
   EXPECT_THAT(Backup(first), HasSubstr("a restore has abandoned"));
   EXPECT_THAT(Events(), ElementsAre(9, 5, 3));
   EXPECT_EQ(NewestEvents(), 3U);
+}
+
+TEST_P(BackupHistoryTest, ATrialRestoreIsRefusedAndDoesNotDisplaceTheService) {
+  service_.Run(2);
+  const StoredService trial = Restore(AddBackup(service_), "trial");
+  const auto before = ContentsOf(backups_);
+  EXPECT_THAT(Backup(trial), HasSubstr("Start the service first"));
+  trial.Run(5);
+  for (const char* const option : {"--keep=1", "--accept_timeline=1"}) {
+    EXPECT_THAT(Backup(trial, option), AllOf(HasSubstr("add --accept_timeline="), HasSubstr("trial restore")));
+  }
+  EXPECT_TRUE(ContentsOf(backups_) == before);
+  service_.Run(1);
+  ASSERT_EQ(Backup(service_), "");
+  EXPECT_EQ(Choice(), "3");
 }
 
 TEST_P(BackupHistoryTest, HistoryOutranksTheClock) {

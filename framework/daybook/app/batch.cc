@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/identifiers.h"
+#include "daybook/app/internal/api/batch_memory.h"
 #include "daybook/app/internal/api/gathered.h"
 #include "daybook/app/json_fields.h"
 #include "daybook/app/json_text.h"
@@ -190,32 +191,35 @@ http::Response Join(std::vector<http::DeferredResponse>& responses) {
 }  // namespace
 
 CallerHandler BatchHandler(runtime::Partition& partition, std::shared_ptr<Admission> admission) {
-  return
-      [&partition, admission = std::move(admission)](const Caller&, http::Request request, http::Responder responder) {
-        json::monotonic_resource arena(request.body().size());
-        std::optional<json::value> body;
-        auto read = ReadBatch(request, arena, body);
-        if (auto* problem = std::get_if<http::Problem>(&read)) {
-          return SendAnswer(responder, request.path(), std::move(*problem));
-        }
-        auto& requests = std::get<std::vector<http::InnerRequest>>(read);
-        if (!requests.empty()) {
-          admission->Uncount([&](std::string_view header) { return request.HeaderAll(header); }, request.peer());
-        }
-        const auto answers = std::make_shared<internal::Gathered<http::DeferredResponse>>(
-            requests.size(), [responder = std::move(responder)](std::vector<http::DeferredResponse> all) mutable {
-              responder.SendDeferred([all = std::move(all)]() mutable { return Join(all); });
-            });
-        {
-          const runtime::CommandBatch batch(partition);
-          for (std::size_t i = 0; i < requests.size(); ++i) {
-            http::ServeInsideDeferred(request, std::move(requests[i]), [answers, i](http::DeferredResponse response) {
-              answers->Take(i, std::move(response));
-            });
-          }
-        }
-        answers->Close();
-      };
+  return [&partition, admission = std::move(admission)](const Caller&, http::Request request,
+                                                        http::Responder responder) {
+    json::monotonic_resource arena(request.body().size());
+    std::optional<json::value> body;
+    auto read = ReadBatch(request, arena, body);
+    if (auto* problem = std::get_if<http::Problem>(&read)) {
+      return SendAnswer(responder, request.path(), std::move(*problem));
+    }
+    auto& requests = std::get<std::vector<http::InnerRequest>>(read);
+    absl::StatusOr<daybook::internal::Lease> memory = internal::ReserveBatch(requests.size());
+    if (!memory.ok()) return SendAnswer(responder, request.path(), ProblemOfStatus(memory.status()));
+    if (!requests.empty()) {
+      admission->Uncount([&](std::string_view header) { return request.HeaderAll(header); }, request.peer());
+    }
+    const auto answers = std::make_shared<internal::Gathered<http::DeferredResponse>>(
+        requests.size(), [responder = std::move(responder),
+                          memory = *std::move(memory)](std::vector<http::DeferredResponse> all) mutable {
+          responder.SendDeferred([all = std::move(all), memory = std::move(memory)]() mutable { return Join(all); });
+        });
+    {
+      const runtime::CommandBatch batch(partition);
+      for (std::size_t i = 0; i < requests.size(); ++i) {
+        http::ServeInsideDeferred(request, std::move(requests[i]), [answers, i](http::DeferredResponse response) {
+          answers->Take(i, std::move(response));
+        });
+      }
+    }
+    answers->Close();
+  };
 }
 
 }  // namespace daybook::app

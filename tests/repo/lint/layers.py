@@ -64,7 +64,7 @@ SHARED_INTERNAL = {
     "daybook/app/internal/upgrade/plan_upgrade.h": {"topics"},
     "daybook/app/internal/upgrade/upgrade_planner.h": {"postgres", "topics"},
     "daybook/base/internal/backoff.h": {"bus", "process", "subscriptions", "erasure", "postgres", "topics", "app"},
-    "daybook/base/internal/budget.h": {"store", "http", "grpc", "app", "subscriptions"},
+    "daybook/base/internal/budget.h": {"store", "runtime", "process", "http", "grpc", "app", "subscriptions"},
     "daybook/base/internal/client_certificate.h": {"grpc", "http", "auth"},
     "daybook/base/internal/environment.h": {"http", "tool", "app"},
     "daybook/base/internal/hex.h": {"codec", "store", "cdc", "postgres", "capture"},

@@ -1,7 +1,7 @@
 """Overloads the accounts example under limits of 1,024 files and 1 GiB of address space.
 
 It measures the service's capacity, and then offers three times as many writes over REST and gRPC. Meanwhile, other
-callers leave connections idle and responses unread, and both partners hang.
+callers leave connections idle and responses unread, and both partners hang. It ends with a burst of the largest batches.
 
 usage: python3 -m tests.system.overload build/dev/examples/accounts/accounts [--seconds N] [--seed N]
 """
@@ -21,7 +21,7 @@ from collections.abc import Awaitable, Callable
 
 from stack.process import memory_bytes
 from tests.data_fault import data_fault
-from tests.system.overload.callers import BATCH, Hoarders, Writers
+from tests.system.overload.callers import BATCH, LARGEST_BATCH, Hoarders, Writers
 from tests.system.overload.grpc_client import Connection
 from tests.system.service import Service, wait_for
 
@@ -92,6 +92,7 @@ async def overload(service: Service, seconds: float, seed: int) -> set[str]:
     await asyncio.gather(offer(writers.over_rest, batches, seconds), offer(writers.over_grpc, batches, seconds),
                          offer(hoarders.add, HOARDERS / seconds, seconds),
                          offer(lambda: asyncio.to_thread(probes.probe), 4, seconds))
+    await asyncio.gather(*(writers.over_rest(LARGEST_BATCH) for _ in range(100)))
     print(f"at most {probes.files_max} files, {memory_bytes(service.process.pid, 'VmHWM') >> 20} MiB of memory and "
           f"{memory_bytes(service.process.pid, 'VmPeak') >> 20} MiB of address space; "
           f"the slowest probe took {probes.slowest_seconds:.2f} s")

@@ -11,7 +11,7 @@ import time
 
 from tests.system.overload.grpc_client import Connection, field
 
-BATCH = 25
+BATCH, LARGEST_BATCH = 25, 1000
 GRPC_CONNECTIONS = 16
 Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
@@ -39,24 +39,24 @@ class Writers:
         self.channels: dict[int, Connection] = {}
         self.connecting = asyncio.Lock()
 
-    def _emails(self) -> list[str]:
-        return [f"n{next(self.numbers)}@example.com" for _ in range(BATCH)]
+    def _emails(self, count: int = BATCH) -> list[str]:
+        return [f"n{next(self.numbers)}@example.com" for _ in range(count)]
 
-    async def over_rest(self) -> bool:
-        emails, began = self._emails(), time.monotonic()
+    async def over_rest(self, count: int = BATCH) -> bool:
+        emails, began = self._emails(count), time.monotonic()
         body = json.dumps({"requests": [
             {"method": "POST", "path": "/accounts", "headers": {"Idempotency-Key": email},
              "body": {"client_id": "acme", "holder": "Ann Smith", "email": email}} for email in emails]}).encode()
-        statuses = [503] * BATCH
+        statuses = [503] * count
         with contextlib.suppress(OSError, asyncio.IncompleteReadError):  # a closed connection is a refusal
-            statuses = await self._post_batch(body)
+            statuses = await self._post_batch(body, count)
         self.unexpected_statuses |= {status for status in statuses if status >= 300} - {408, 429, 503}
         self.rest.note(emails, [status < 300 for status in statuses])
         if max(statuses) >= 300:
             self.rest.refusal_seconds.append(time.monotonic() - began)
         return max(statuses) < 300
 
-    async def _post_batch(self, body: bytes) -> list[int]:
+    async def _post_batch(self, body: bytes, count: int) -> list[int]:
         while self.idle and self.idle[-1][0].at_eof():
             self.idle.pop()[1].close()
         port = self.ports["rest"]
@@ -68,7 +68,7 @@ class Writers:
             head = await reader.readuntil(b"\r\n\r\n")
             response = await reader.readexactly(int(head.split(b"Content-Length: ")[1].split()[0]))
             if (status := int(head.split()[1])) != 200:
-                return [status] * BATCH
+                return [status] * count
             closing.pop_all()
         self.idle.append((reader, writer))
         return [one["status"] for one in json.loads(response)["responses"]]

@@ -15,7 +15,9 @@
 #include <vector>
 
 #include "daybook/app/tests/parcel.h"
+#include "daybook/base/internal/budget.h"
 #include "daybook/http/testing/client.h"
+#include "daybook/testing/eventually.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/v1/operations.pb.h"
 
@@ -121,6 +123,21 @@ json::array RandomWrites(std::mt19937_64& random, const std::vector<std::string>
     }
   }
   return writes;
+}
+
+TEST(BatchTest, ABatchWhoseWritesDoNotFitIntoMemoryIsRefusedAsAWhole) {
+  BatchedService service;
+  json::array writes;
+  for (int i = 0; i < 300; ++i) writes.push_back(SendTo("Oslo", std::to_string(i)));
+  daybook::internal::Allowance& memory = daybook::internal::Budget::OfProcess().request_bytes();
+  {
+    const daybook::internal::Lease others(memory, memory.limit() - (1 << 20));
+    EXPECT_EQ(service.SendBatch(writes).status, 503);
+    const json::array responses = service.Responses({SendTo("Rome", "0"), SendTo("Rome", "299")});
+    for (const json::value& response : responses) EXPECT_LT(response.at("status").as_int64(), 300) << response;
+  }
+  EXPECT_EQ(service.Responses(writes).size(), writes.size());
+  EXPECT_TRUE(testing::Eventually([&] { return memory.used() == 0; }));
 }
 
 TEST(BatchTest, ComesToWhatItsWritesComeToOneByOne) {
@@ -322,6 +339,17 @@ TEST_F(GrpcBatchTest, RefusesWhatItCannotCarryOut) {
   for (std::size_t i = 0; i <= kBatchRequestsMax; ++i) large.add_requests();
   EXPECT_EQ(Call(large, response).error_code(), ::grpc::StatusCode::INVALID_ARGUMENT);
   EXPECT_TRUE(Call(v1::BatchRequest(), response).ok());
+}
+
+TEST_F(GrpcBatchTest, ABatchWhoseWritesDoNotFitIntoMemoryIsRefusedAsAWhole) {
+  v1::BatchRequest large;
+  for (std::size_t i = 0; i < kBatchRequestsMax; ++i) large.add_requests();
+  v1::BatchResponse response;
+  daybook::internal::Allowance& memory = daybook::internal::Budget::OfProcess().request_bytes();
+  daybook::internal::Lease others(memory, memory.limit() - (1 << 20));
+  EXPECT_THAT(Call(large, response).error_message(), HasSubstr("none of this batch was executed"));
+  others.GiveBack();
+  EXPECT_TRUE(Call(large, response).ok());
 }
 
 }  // namespace

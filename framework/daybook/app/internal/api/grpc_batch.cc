@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/batch.h"
+#include "daybook/app/internal/api/batch_memory.h"
 #include "daybook/app/internal/api/gathered.h"
 #include "daybook/app/internal/api/grpc_command.h"
 #include "daybook/app/internal/api/writes.h"
@@ -95,16 +96,16 @@ absl::Status CheckBatch(const v1::BatchRequest& batch, const rpc::UnaryCall& cal
   return absl::OkStatus();
 }
 
-void Execute(const SharedApi& api, const v1::BatchRequest& batch, rpc::BytesCall call) {
+void Execute(const SharedApi& api, const v1::BatchRequest& batch, daybook::internal::Lease memory,
+             rpc::BytesCall call) {
   using Results = Gathered<v1::BatchResult>;
   const auto shared = std::make_shared<rpc::BytesCall>(std::move(call));
-  const auto results = std::make_shared<Results>(static_cast<std::size_t>(batch.requests_size()),
-                                                 [shared](std::vector<v1::BatchResult> all) {
-                                                   v1::BatchResponse response;
-                                                   for (v1::BatchResult& one : all)
-                                                     *response.add_responses() = std::move(one);
-                                                   shared->Respond(response.SerializeAsString());
-                                                 });
+  auto respond = [shared, memory = std::move(memory)](std::vector<v1::BatchResult> all) {
+    v1::BatchResponse response;
+    for (v1::BatchResult& one : all) *response.add_responses() = std::move(one);
+    shared->Respond(response.SerializeAsString());
+  };
+  const auto results = std::make_shared<Results>(static_cast<std::size_t>(batch.requests_size()), std::move(respond));
   {
     const runtime::CommandBatch together(api->engine.partition());
     for (int i = 0; i < batch.requests_size(); ++i) {
@@ -141,11 +142,13 @@ std::unique_ptr<rpc::NamedMethods> MakeBatchService(const SharedApi& api) {
             ? CheckBatch(batch, call.call())
             : WithReason(absl::InvalidArgumentError("the request is not a daybook.v1.BatchRequest"), "MALFORMED_BODY");
     if (!checked.ok()) return call.Refuse(checked, api->service);
+    absl::StatusOr<daybook::internal::Lease> memory = ReserveBatch(static_cast<std::size_t>(batch.requests_size()));
+    if (!memory.ok()) return call.Refuse(memory.status(), api->service);
     if (batch.requests_size() > 0) {
       api->admission->Uncount([&](std::string_view header) { return call.call().MetadataAll(header); },
                               call.call().peer());
     }
-    Execute(api, batch, std::move(call));
+    Execute(api, batch, *std::move(memory), std::move(call));
   };
   return std::make_unique<rpc::NamedMethods>("daybook.v1.Operations",
                                              std::vector<rpc::NamedMethods::Method>{{"Batch", handle}});

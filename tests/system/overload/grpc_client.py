@@ -1,6 +1,7 @@
 """Just enough HTTP/2 to start tens of thousands of gRPC calls per second, or to stop reading."""
 
 import asyncio
+import collections
 import time
 from typing import cast
 
@@ -39,7 +40,8 @@ class Connection(asyncio.Protocol):
         self.is_open = True
         self.transport: asyncio.Transport
         self.received = b""
-        self.unsent: list[bytes] = []
+        self.unsent_headers: list[bytes] = []
+        self.unsent_messages: collections.deque[tuple[int, bytes]] = collections.deque()
         self.send_window = 65_535
         self.stream = -1
         self.calls: dict[int, tuple[asyncio.Future[bool], float]] = {}
@@ -74,22 +76,21 @@ class Connection(asyncio.Protocol):
             headers += header("idempotency-key", key)
         if metadata:
             headers += b"".join(header(*one) for one in metadata.items())
-        if not self.unsent:
+        if not self.unsent_headers:
             asyncio.get_running_loop().call_soon(self._send)
-        self.unsent.append(frame(HEADERS, END_HEADERS, self.stream, headers)
-                           + frame(DATA, END_STREAM, self.stream, len(message).to_bytes(5, "big") + message))
+        self.unsent_headers.append(frame(HEADERS, END_HEADERS, self.stream, headers))
+        self.unsent_messages.append((self.stream, len(message).to_bytes(5, "big") + message))
         return result
 
     def _send(self) -> None:
-        sent = 0
-        for call in self.unsent:
-            data_bytes = len(call) - int.from_bytes(call[:3], "big") - 18
-            if data_bytes > self.send_window:
-                break
-            self.send_window -= data_bytes
-            sent += 1
-        self._write(b"".join(self.unsent[:sent]))
-        del self.unsent[:sent]
+        """As in gRPC's own clients, only the messages wait for the window."""
+        frames, self.unsent_headers = self.unsent_headers, []
+        while self.unsent_messages and len(self.unsent_messages[0][1]) <= self.send_window:
+            stream, message = self.unsent_messages.popleft()
+            if stream in self.calls:
+                self.send_window -= len(message)
+                frames.append(frame(DATA, END_STREAM, stream, message))
+        self._write(b"".join(frames))
 
     def _write(self, data: bytes) -> None:
         if not self.transport.is_closing():

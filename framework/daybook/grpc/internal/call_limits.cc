@@ -56,6 +56,7 @@ absl::Status CallTicket::Admit(const std::string& peer) {
 
 // A refusal takes memory until it is sent. A client that goes on calling without reading loses its connection.
 void CallTicket::CountRefusal() {
+  limits_.connections_.NoteRefusal();
   call_.TakeAnyway(kRefusalBytes);
   connection_->call_bytes += kRefusalBytes;
   if (connection_->call_bytes > limits_.call_bytes_.limit() / kFairShares &&
@@ -104,7 +105,8 @@ absl::Status CallTicket::TakeForCall(std::size_t bytes) {
   if (limits_.audience_ == Audience::kPeers) {
     call_.TakeAnyway(bytes);
   } else if (!call_.Take(bytes, ceiling)) {
-    return Overloaded("Too many calls are in flight.");
+    static const auto* const refusal = new absl::Status(Overloaded("Too many calls are in flight."));
+    return *refusal;
   }
   connection_->call_bytes += bytes;
   return absl::OkStatus();

@@ -11,6 +11,7 @@ namespace {
 
 constexpr absl::Duration kLoadWindow = absl::Milliseconds(100);
 constexpr std::int64_t kHelpMs = 500;
+constexpr auto kGotEvent = ::grpc::CompletionQueue::GOT_EVENT;
 constexpr int kEventsPerDeferred = 64;  // so that a flood of refusals cannot stop the methods
 
 }  // namespace
@@ -46,14 +47,18 @@ void CallQueue::Defer(void* tag) {
   has_deferred_ = true;
 }
 
+CallQueue::Event* CallQueue::NextIfReady(bool& ok) {
+  if (!next_mu_.TryLock()) return nullptr;
+  void* tag = nullptr;
+  const bool is_ready = queue_->AsyncNext(&tag, &ok, gpr_time_0(GPR_CLOCK_MONOTONIC)) == kGotEvent;
+  next_mu_.Unlock();
+  return is_ready ? static_cast<Event*>(tag) : nullptr;
+}
+
 CallQueue::Event* CallQueue::Next(gpr_timespec deadline, int& in_a_row, bool& ok) {
-  constexpr auto kGotEvent = ::grpc::CompletionQueue::GOT_EVENT;
   void* tag = nullptr;
   while (has_deferred_) {
-    if (++in_a_row <= kEventsPerDeferred &&
-        queue_->AsyncNext(&tag, &ok, gpr_time_0(GPR_CLOCK_MONOTONIC)) == kGotEvent) {
-      return static_cast<Event*>(tag);
-    }
+    if (Event* const event = ++in_a_row <= kEventsPerDeferred ? NextIfReady(ok) : nullptr) return event;
     in_a_row = 0;
     const absl::MutexLock lock(&deferred_mu_);
     if (deferred_.empty()) continue;
@@ -63,6 +68,7 @@ CallQueue::Event* CallQueue::Next(gpr_timespec deadline, int& in_a_row, bool& ok
     ok = true;
     return static_cast<Event*>(tag);
   }
+  const absl::MutexLock lock(&next_mu_);
   return queue_->AsyncNext(&tag, &ok, deadline) == kGotEvent ? static_cast<Event*>(tag) : nullptr;
 }
 

@@ -20,6 +20,9 @@ namespace daybook::rpc::internal {
 // A completion queue and its threads. gRPC wakes a second thread for each event if one is waiting. So only one thread
 // waits there, and wakes the others while it is saturated.
 //
+// gRPC reads from the sockets when a thread finds the queue empty, and keeps about 10 KiB for each call that it has
+// read. It also reads when two threads meet at a full queue, and then outruns any refusals. So the threads take turns.
+//
 // Thread safety: Start and Stop from one thread, and the rest from any.
 class CallQueue {
  public:
@@ -48,12 +51,16 @@ class CallQueue {
  private:
   // Returns the next event, or null at the deadline or after Stop. `in_a_row` counts this thread's events of gRPC.
   Event* Next(gpr_timespec deadline, int& in_a_row, bool& ok);
+  // Returns null if none is ready, or another thread is at the queue.
+  Event* NextIfReady(bool& ok) ABSL_LOCKS_EXCLUDED(next_mu_);
   void Lead(bool has_helpers);
   void Help();
 
   const std::unique_ptr<::grpc::ServerCompletionQueue> queue_;
   std::atomic<std::size_t> calls_ = 0;
   std::vector<std::jthread> threads_;
+
+  absl::Mutex next_mu_;  // is held while a thread takes an event of gRPC, or waits for one
 
   absl::Mutex deferred_mu_;
   std::deque<void*> deferred_ ABSL_GUARDED_BY(deferred_mu_);

@@ -1,6 +1,7 @@
 #include "daybook/grpc/internal/connections.h"
 
 #include <fcntl.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -16,6 +17,7 @@ namespace {
 
 constexpr std::size_t kOwnConnections = 4;  // even if other servers of the process fill the share
 constexpr std::size_t kClosingMax = 8;
+constexpr std::size_t kBehindBytes = std::size_t{16} << 10U;  // about a hundred small calls
 constexpr int kClosingChecksMax = 100;
 constexpr absl::Duration kClosingPause = absl::Milliseconds(1);
 constexpr absl::Duration kSweepPauseMin = absl::Milliseconds(50);
@@ -43,6 +45,11 @@ void ConnectionUse::ShutDown() const {
 
 void ConnectionUse::NoteProgress() {
   progress_at_ns.store(absl::ToInt64Nanoseconds(MonotonicNow()), std::memory_order_relaxed);
+}
+
+std::size_t ConnectionUse::UnreceivedBytes() const {
+  int bytes = 0;
+  return ioctl(descriptor, FIONREAD, &bytes) == 0 ? static_cast<std::size_t>(bytes) : 0;
 }
 
 bool Connections::Add(int socket, const std::string& peer) {
@@ -75,9 +82,11 @@ bool Connections::MakeRoom() {
   return oldest != nullptr;
 }
 
-// A flood of connections must not outpace the thread that closes the old ones.
+// A flood of connections must not outpace the thread that closes the old ones. Under overload, that thread is slow,
+// and waiting for it would leave new connections in the listening socket's backlog.
 void Connections::AwaitClosing() {
-  for (int check = 0; closing_.size() >= kClosingMax && check < kClosingChecksMax; ++check) {
+  const int checks_max = has_refused_ ? 1 : kClosingChecksMax;
+  for (int check = 0; closing_.size() >= kClosingMax && check < checks_max; ++check) {
     if (check > 0) daybook::internal::Sleep(kClosingPause);
     for (const int descriptor : std::vector(closing_)) {
       if (!sockets_.at(descriptor).use->IsOpen()) Forget(descriptor);
@@ -100,6 +109,15 @@ void Connections::CloseStalled() {
   const absl::Duration now = MonotonicNow();
   for (auto& [descriptor, socket] : sockets_) {
     if (!socket.is_shut_down && IsStalled(*socket.use, now)) ShutDown(socket);
+  }
+}
+
+void Connections::CloseFlooding() {
+  const bool is_overloaded = has_refused_.exchange(false);
+  for (auto& [descriptor, socket] : sockets_) {
+    if (socket.is_shut_down) continue;
+    const bool is_behind = is_overloaded && socket.use->UnreceivedBytes() >= kBehindBytes;
+    if (std::exchange(socket.was_behind, is_behind) && is_behind) ShutDown(socket);
   }
 }
 

@@ -28,6 +28,8 @@ struct ConnectionUse {
   bool IsOpen() const;
   void ShutDown() const;
   void NoteProgress();
+  // Returns how much of what the client has sent still waits in the socket.
+  std::size_t UnreceivedBytes() const;
 
   const int descriptor;
   const ino_t inode;
@@ -42,7 +44,7 @@ struct ConnectionUse {
 
 // The open connections of one server.
 //
-// Thread safety: Find and limit from any thread, and the rest from the one that accepts.
+// Thread safety: Find, NoteRefusal and limit from any thread, and the rest from the one that accepts.
 class Connections {
  public:
   Connections(std::size_t connections_max, daybook::internal::Allowance& files, absl::Duration stall_timeout)
@@ -55,9 +57,13 @@ class Connections {
   void ForgetClosed() ABSL_LOCKS_EXCLUDED(mu_);
   // Shuts down the connections whose calls have long been waiting for their client.
   void CloseStalled();
+  // Shuts down the connections that send calls faster than they are refused. That fails all their calls at once, which
+  // would otherwise wait ever longer. Call it at intervals. It needs two of them with refusals and a full socket.
+  void CloseFlooding();
 
   // Never null: an unknown peer gets a record of its own.
   std::shared_ptr<ConnectionUse> Find(const std::string& peer) const ABSL_LOCKS_EXCLUDED(mu_);
+  void NoteRefusal() { has_refused_ = true; }
   std::size_t limit() const { return files_.limit(); }
 
  private:
@@ -66,6 +72,7 @@ class Connections {
     std::shared_ptr<ConnectionUse> use;
     daybook::internal::Lease file;
     bool is_shut_down = false;
+    bool was_behind = false;
   };
 
   bool MakeRoom();
@@ -76,6 +83,7 @@ class Connections {
 
   daybook::internal::Allowance files_;
   const absl::Duration stall_timeout_;
+  std::atomic<bool> has_refused_ = false;  // since the last CloseFlooding
 
   // Only for the thread that accepts.
   std::unordered_map<int, Socket> sockets_;

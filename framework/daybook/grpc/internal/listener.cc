@@ -137,6 +137,7 @@ void Listener::Run(const std::stop_token& stop) {
     if (MonotonicNow() - reviewed_at < absl::Milliseconds(kReviewMs)) continue;
     reviewed_at = MonotonicNow();
     limits_.connections().ForgetClosed();
+    limits_.connections().CloseFlooding();
     if (limits_.IsUnderPressure()) limits_.connections().CloseStalled();
   }
 }

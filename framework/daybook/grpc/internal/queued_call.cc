@@ -20,6 +20,13 @@ grpc_byte_buffer* CoreBufferOf(::grpc::ByteBuffer& buffer) {
   return *reinterpret_cast<grpc_byte_buffer**>(&buffer);
 }
 
+// A flood gets the same refusal many times, so it is encoded once.
+const ::grpc::Status& EncodedRefusal(const absl::Status& refusal) {
+  thread_local std::pair<absl::Status, ::grpc::Status> last;
+  if (refusal != last.first) last = {refusal, ToGrpc(refusal, "daybook")};
+  return last.second;
+}
+
 }  // namespace
 
 void* QueuedCall::Step::Begin() {
@@ -64,7 +71,7 @@ void QueuedCall::OnArrival(bool ok) {
   is_counted_ = method_.method.unary != nullptr;
   if (is_counted_) ++method_.unary_calls;
   Expect(method_);
-  if (const absl::Status admitted = Admit(); !admitted.ok()) return Finish(ToGrpc(admitted, "daybook"));
+  if (const absl::Status admitted = Admit(); !admitted.ok()) return Finish(EncodedRefusal(admitted));
   channel_.Read(&request_, read_.Begin());
 }
 

@@ -22,6 +22,7 @@
 #include "daybook/base/internal/budget.h"
 #include "daybook/base/reason.h"
 #include "daybook/grpc/internal/byte_service.h"
+#include "daybook/grpc/internal/connections.h"
 #include "daybook/grpc/server.h"
 #include "daybook/grpc/status.h"
 #include "daybook/testing/eventually.h"
@@ -280,6 +281,28 @@ TYPED_TEST(GrpcLimitsTest, CallsWhoseRequestNeverArrivesCountAndGiveWay) {
   for (int i = 0; i < 20; ++i) stalled.emplace_back(this->server->port()).StartWithoutRequest("Unary");
   EXPECT_TRUE(Eventually([&] { return std::ranges::any_of(stalled, &RawConnection::IsClosed); }, kPatience));
   EXPECT_TRUE(this->Call("hello").ok());
+}
+
+TEST(GrpcConnectionsTest, AConnectionThatStaysBehindIsClosedOnlyWhileCallsAreRefused) {
+  std::array<int, 2> ends = {};
+  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()), 0);
+  const auto [served, client] = ends;
+  daybook::internal::Allowance files(8);
+  internal::Connections connections(8, files, kPatience);
+  ASSERT_TRUE(connections.Add(served, "peer"));
+  const std::string calls(20'000, 'x');
+  const auto sends_after_a_review = [&] {
+    connections.CloseFlooding();
+    return send(client, calls.data(), calls.size(), MSG_NOSIGNAL) > 0;
+  };
+  for (int review = 0; review < 3; ++review) EXPECT_TRUE(sends_after_a_review());
+  connections.NoteRefusal();
+  for (int review = 0; review < 3; ++review) EXPECT_TRUE(sends_after_a_review());
+  connections.NoteRefusal();
+  EXPECT_TRUE(sends_after_a_review());
+  connections.NoteRefusal();
+  EXPECT_FALSE(sends_after_a_review());
+  for (const int end : ends) close(end);
 }
 
 using GeneratedLimitsTest = GrpcLimitsTest<Generated>;

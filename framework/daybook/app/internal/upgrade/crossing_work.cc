@@ -117,7 +117,9 @@ class CrossingSearch {
       const std::string text = absl::StrCat(
           unchecked_, " instances of ", name, " cannot be checked for commands to other clients, which ",
           "this program rejects: ", error_.message(), ". Remove that cause, or declare it with AcrossOwners()");
-      findings.push_back(RefusalUnlessAccepted(kUncheckedChange, text, accepted));
+      // After a stop of the whole cluster, each instance must start before it can reach the others.
+      findings.push_back(absl::IsUnavailable(error_) ? Finding{Finding::Action::kWarn, text}
+                                                     : RefusalUnlessAccepted(kUncheckedChange, text, accepted));
     }
     if (waiting_.count + finished_.count == 0) return findings;
     std::vector<std::string> groups;
@@ -155,7 +157,7 @@ class CrossingSearch {
     checked.Update(runtime::internal::GuardUserCode("Evolve, On or Steps", [&] { checked = check(); }));
     if (checked.ok()) return;
     ++unchecked_;
-    error_.Update(checked);
+    if (error_.ok() || !absl::IsUnavailable(checked)) error_ = checked;
   }
 
   const AggregatePart* AggregateOf(const StreamId& stream) const {
@@ -287,7 +289,7 @@ class CrossingSearch {
   Instances finished_;
   std::size_t ended_ = 0;
   std::size_t unchecked_ = 0;
-  absl::Status error_;  // of the first unchecked instance
+  absl::Status error_;  // of an unchecked instance; kUnavailable only if all have that cause
 };
 
 }  // namespace

@@ -64,7 +64,7 @@ from tests.data_fault import data_fault
 HERE = pathlib.Path(__file__).resolve().parent
 # Outcomes are kept for a week, and what is kept here is older than that: a hundred years.
 OUTCOME_RETENTION = "876000h"
-END_SCREENING = "--accept_schema_changes=screening"  # for the data of 0.2.0
+END_SCREENING = "--accept_schema_changes=screening"  # for data on which screening has run
 BROKER_RETENTION = {"log.retention.ms": "-1", "offsets.retention.minutes": str(876000 * 60)}
 
 

@@ -73,13 +73,13 @@ class PublishingTest(ClusterCase):
     """One broker serves all steps, because its start takes longer than they do."""
 
     def test_release_3(self):
-        self.assert_an_instance_a_query_service_and_a_new_instance_continue("0.3.0")
+        self.assert_an_instance_a_query_service_and_a_new_instance_continue("0.3.0", kept.END_SCREENING)
 
     def test_release_5(self):
         self.assert_an_instance_a_query_service_and_a_new_instance_continue("0.5.0")
 
-    def instance(self, folder):
-        return self.enterContext(Service(BENEFICIARY, folder, *FLAGS, *PUBLISHING,
+    def instance(self, folder, *flags):
+        return self.enterContext(Service(BENEFICIARY, folder, *FLAGS, *PUBLISHING, *flags,
                                          f"--kafka_brokers={self.broker.bootstrap}"))
 
     def published(self):
@@ -95,7 +95,7 @@ class PublishingTest(ClusterCase):
         self.assertEqual([subject for subject in subjects if subject != "daybook/omitted"],
                          [f"beneficiary/{path.rpartition('/')[2]}"], data_fault("old events were published again"))
 
-    def assert_an_instance_a_query_service_and_a_new_instance_continue(self, release):
+    def assert_an_instance_a_query_service_and_a_new_instance_continue(self, release, *flags):
         self.name = f"{release}/cluster"
         facts, answers = kept.facts_of(self.name), kept.lines_of(f"{self.name}/answers.ndjson.gz")
         path, token = f"/v1/beneficiaries/{facts['first_id']}", {"Consistency-Token": facts["token"]}
@@ -105,7 +105,7 @@ class PublishingTest(ClusterCase):
                                           f"--kafka_brokers={self.broker.bootstrap}"))
         self.assert_answers(query, answers)
 
-        instance = self.instance(self.unpack(f"{self.name}/data.tar.xz") / "data")
+        instance = self.instance(self.unpack(f"{self.name}/data.tar.xz") / "data", *flags)
         self.assert_retries(instance, f"{self.name}/retries.ndjson.gz")
         self.assert_answers(instance, answers)
         self.assertEqual(self.get(query, path, token), self.get(instance, path, token))

@@ -104,8 +104,9 @@ absl::Status CheckIsUndisputed(const std::filesystem::path& folder, const FoundB
   if (conflict == nullptr) return absl::OkStatus();
   std::string text =
       absl::StrCat(conflict->Describe(folder), ". If the real service is lost, name a backup: ", backup.path.string(),
-                   " if its backups were accepted");
-  if (!conflict->shared.empty()) absl::StrAppend(&text, ", or ", (folder / conflict->shared).string(), " if not");
+                   " for the side that went on backing up");
+  if (!conflict->shared.empty())
+    absl::StrAppend(&text, ", or ", (folder / conflict->shared).string(), " for the refused side");
   return absl::FailedPreconditionError(absl::StrCat(text, ". ", conflict->HowToSettle(folder)));
 }
 

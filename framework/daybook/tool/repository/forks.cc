@@ -94,8 +94,8 @@ absl::Status OpenConflict(const Repository& repository, const Conflict& conflict
     if (span.name() == conflict.shared && is_rival) accepted = &other;
   }
   std::string text = absl::StrCat(conflict.Describe(repository.name()), ". If the real service is lost, restore with ",
-                                  "--span=", accepted->name(), " if its backups were accepted");
-  if (!conflict.shared.empty()) absl::StrAppend(&text, ", or with --span=", conflict.shared, " if not");
+                                  "--span=", accepted->name(), " for the side that went on backing up");
+  if (!conflict.shared.empty()) absl::StrAppend(&text, ", or with --span=", conflict.shared, " for the refused side");
   if (span.last().timeline() == spans.back().last().timeline()) {
     absl::StrAppend(&text, ". ", conflict.HowToSettle(repository.name()));
   }

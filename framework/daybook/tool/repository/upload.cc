@@ -134,8 +134,12 @@ absl::Status Upload::CheckSuccession(Succession succession) {
       "promote`. ", ruling_.advice));
 }
 
+// The receipt makes the other side's follower read the conflict, and warn of it.
 absl::Status Upload::PutConflictRecords() const {
-  for (const auto& [object, text] : ruling_.records) DAYBOOK_RETURN_IF_ERROR(repository_.Put(object, text));
+  for (const auto& [object, text] : ruling_.records) {
+    DAYBOOK_RETURN_IF_ERROR(repository_.Put(object, text));
+    if (!ruling_.is_accepted) DAYBOOK_RETURN_IF_ERROR(repository_.PutReceipt(object).status());
+  }
   return absl::OkStatus();
 }
 

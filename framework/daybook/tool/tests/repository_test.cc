@@ -355,6 +355,7 @@ TEST_F(RepositoryTest, ARefusedServiceThatStartedAfterItsCopyPreventsASilentRest
   service_.Run(1);
   for (int i = 0; i < 2; ++i) EXPECT_THAT(BaseRefusal(), HasSubstr("does not continue span " + copy));
   EXPECT_EQ(ObjectsIn("conflicts/").size(), 1);
+  EXPECT_EQ(ObjectsIn("receipts/conflicts/").size(), 1);  // a follower lists only the receipts
   EXPECT_THAT(Restore(), AllOf(HasSubstr("--span=" + shared), HasSubstr("--span=" + copy)));
   EXPECT_THAT(Restore({.before = in_copy}), HasSubstr("two histories"));
   EXPECT_EQ(Restore({.before = early}), "2");

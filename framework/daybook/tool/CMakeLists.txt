@@ -63,7 +63,8 @@ if(DAYBOOK_BUILD_TESTS)
             tests/earlier_release_test.cc tests/events_command_test.cc tests/missing_logs_test.cc
             tests/models_command_test.cc tests/new_command_test.cc tests/project_names_test.cc
             tests/backup_history_test.cc tests/build_environment_test.cc tests/source_check_test.cc
-            tests/promote_command_test.cc tests/repository_test.cc tests/subcommand_test.cc
+            tests/promote_command_test.cc tests/repository_conflicts_test.cc tests/repository_test.cc
+            tests/subcommand_test.cc
     DEPS daybook_tool_parts Boost::json daybook::codec protobuf::libprotobuf)
   target_compile_definitions(tool_test PRIVATE DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept")
 endif()

@@ -1,7 +1,7 @@
 """Overloads the accounts example under limits of 1,024 files and 1 GiB of address space.
 
 It measures the service's capacity, and then offers three times as many writes over REST and gRPC. Meanwhile, other
-callers leave connections idle and responses unread, and both partners hang. It ends with a burst of the largest batches.
+callers leave connections idle and responses unread, and both partners hang. A burst of large batches ends it.
 
 usage: python3 -m tests.system.overload build/dev/examples/accounts/accounts [--seconds N] [--seed N]
 """

@@ -164,7 +164,7 @@ class RawConnection {
 template <class Service>
 class GrpcLimitsTest : public ::testing::Test {
  protected:
-  ~GrpcLimitsTest() override {
+  void TearDown() override {
     behavior.Release();
     server.reset();
     EXPECT_EQ(daybook::internal::Budget::OfProcess().request_bytes().used(), 0);

@@ -202,7 +202,7 @@ class FullBacklogTest : public ::testing::Test {
     memory_.set_limit(0);
     for (std::uint64_t i = 0; i < kAccounts; ++i) bank_.Do(absl::StrCat("ill", i), Open());
   }
-  ~FullBacklogTest() override {
+  void TearDown() override {
     memory_.set_limit(usual_limit_);
     Patient::is_cured = false;
   }

@@ -236,7 +236,7 @@ class OutgoingCallsTest(unittest.TestCase):
             expect("/write-back", b"BOS responds with status 503")
             expect("/readyz?verbose", b"1 failing")
         self.assertEqual(len(bos.calls), 1)
-        with self.start() as service:
+        with self.start("--accept_schema_changes=write_back") as service:
             expect("/readyz?verbose", b"[!]process.write_back: it has run")
 
     def test_the_daybook_command_follows_retry_after_and_names_the_status(self) -> None:

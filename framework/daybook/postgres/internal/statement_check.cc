@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/internal/upgrade/fold_sample.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
@@ -58,7 +59,9 @@ absl::StatusOr<std::string> FirstUnerased(app::Engine& engine, store::EventStore
         std::ranges::find(engine.aggregates(), stream.category(), &app::internal::AggregatePart::category);
     if (aggregate == engine.aggregates().end()) return std::string(stream.category());
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, app::internal::HasErasure(log, stream, aggregate->upcasters));
-    if (!is_erased) return aggregate->category;
+    // A restore may have undone the erasing event, but the values are hidden all the same.
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_hidden, app::internal::EngineCore::Of(engine).HidesValuesOf(stream));
+    if (!is_erased && !is_hidden) return aggregate->category;
   }
   return "";
 }

@@ -22,7 +22,7 @@
 #include "daybook/base/uuid_source.h"
 #include "daybook/bus/command_router.h"
 #include "daybook/core/aggregate.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/projection/projector.h"
 #include "daybook/projection/shown.h"

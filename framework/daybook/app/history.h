@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/conditions.h"
 #include "daybook/app/identifiers.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/stream_id.h"
 
 namespace daybook::store {

@@ -20,7 +20,7 @@
 #include "daybook/app/internal/upgrade/placement_guard.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/projection/internal/keys.h"
 #include "daybook/projection/internal/model_marks.h"

@@ -1,5 +1,5 @@
 daybook_module(core
-  HEADERS aggregate.h context.h decision.h key.h log_place.h process_manager.h projection.h reaction.h recorded.h
+  HEADERS aggregate.h context.h decision.h key.h internal/log_place.h process_manager.h projection.h reaction.h recorded.h
           stream_id.h strong.h timestamp.h uuid.h outbox.h internal/parts.h)
 
 if(DAYBOOK_BUILD_TESTS)

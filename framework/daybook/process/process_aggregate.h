@@ -7,7 +7,7 @@
 #include <variant>
 
 #include "daybook/core/aggregate.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/reaction.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/saga/saga_commands.h"

@@ -15,7 +15,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/command_record.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/refusals.h"
 #include "daybook/process/internal/runner/list_news.h"

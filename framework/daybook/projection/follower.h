@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 
 namespace daybook::projection {
 

@@ -17,7 +17,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/codec/event_codec.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/projection.h"
 #include "daybook/projection/event_source.h"
 #include "daybook/projection/folding.h"

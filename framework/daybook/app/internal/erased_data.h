@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/store/event_store.h"
 

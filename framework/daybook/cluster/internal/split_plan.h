@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/cluster/internal/import_target.h"
 #include "daybook/cluster/internal/split_positions.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/store/event_store.h"
 

@@ -24,7 +24,7 @@
 #include "daybook/bus/command_router.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/tests/simulated_topic.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/tests/relay.h"
 #include "daybook/projection/projector.h"

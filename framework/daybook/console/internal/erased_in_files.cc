@@ -9,7 +9,7 @@
 #include "daybook/base/status.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/store/internal/register_file.h"
 #include "daybook/v1/process.pb.h"

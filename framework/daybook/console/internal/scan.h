@@ -13,7 +13,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/console/internal/source.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 
 // Reads the logs without an index. Thread safety: one thread at a time.
 namespace daybook::console::internal {

@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/erasure/internal/peers/note_store.h"
 #include "daybook/erasure/internal/rules.h"
 #include "daybook/store/event_store.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/erasure/internal/rules.h"
 #include "daybook/store/event_store.h"

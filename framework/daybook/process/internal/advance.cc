@@ -11,7 +11,7 @@
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/internal/personal_data.h"
 #include "daybook/codec/message_codec.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 
 namespace daybook::process::internal {
 

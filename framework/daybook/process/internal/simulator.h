@@ -19,7 +19,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/core/context.h"
 #include "daybook/core/decision.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/projection.h"
 #include "daybook/core/recorded.h"
 #include "daybook/process/call.h"

@@ -9,7 +9,7 @@
 
 #include "daybook/codec/message_codec.h"
 #include "daybook/core/decision.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/process_manager.h"
 #include "daybook/core/reaction.h"
 #include "daybook/core/recorded.h"

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/process_manager.h"
 #include "daybook/core/projection.h"
 #include "daybook/core/recorded.h"
@@ -29,7 +29,7 @@
 //   now                       -> nothing: events count from here on
 //   h PARTITION               -> the position up to which the events were handled before a split
 //   x POSITION                -> nothing: this event was taken before it came here, from another partition
-// A POSITION is a packed place (core/log_place.h), and there is a row `now` for each partition.
+// A POSITION is a packed place (core/internal/log_place.h), and there is a row `now` for each partition.
 namespace daybook::process::internal {
 
 // A name made at compile time.

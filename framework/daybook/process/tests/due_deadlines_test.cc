@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/todo.h"
 #include "daybook/projection/read_model.h"
 #include "daybook/store/memory/memory_key_value.h"

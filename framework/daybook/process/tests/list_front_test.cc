@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/todo.h"
 #include "daybook/projection/read_model.h"
 #include "daybook/store/memory/memory_key_value.h"

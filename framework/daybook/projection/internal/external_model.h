@@ -16,7 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/projection/internal/refold.h"
 #include "daybook/projection/parked.h"
 #include "daybook/projection/parked_messages.h"

@@ -24,7 +24,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/strong.h"
 #include "daybook/projection/internal/packed_position.h"
 #include "daybook/projection/internal/parked_events.h"

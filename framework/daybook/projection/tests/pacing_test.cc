@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/projection/follower.h"
 #include "daybook/projection/projector.h"
 #include "daybook/projection/tests/account_log.h"

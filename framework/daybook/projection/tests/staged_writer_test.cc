@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/projection/follower.h"
 #include "daybook/projection/tests/account_log.h"
 #include "daybook/store/key_value.h"

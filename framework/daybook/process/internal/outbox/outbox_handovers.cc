@@ -5,7 +5,7 @@
 #include "daybook/base/check.h"
 #include "daybook/base/internal/trace_context.h"
 #include "daybook/bus/command_record.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/refusals.h"
 #include "daybook/process/internal/runner/trace_of.h"

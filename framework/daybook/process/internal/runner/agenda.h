@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/process/internal/runner/catch_up.h"
 #include "daybook/process/internal/runner/deadline_timers.h"

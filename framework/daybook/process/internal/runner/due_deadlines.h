@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/projection/read_model.h"
 

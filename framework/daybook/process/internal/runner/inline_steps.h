@@ -7,7 +7,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/runner/step_chain.h"
 #include "daybook/process/internal/upcast_input.h"
 #include "daybook/projection/read_model.h"

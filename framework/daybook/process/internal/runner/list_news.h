@@ -12,7 +12,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/wait.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/runner/todo_scopes.h"
 #include "daybook/process/internal/todo.h"
 #include "daybook/projection/follower.h"

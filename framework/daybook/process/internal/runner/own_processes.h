@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/strong.h"
 #include "daybook/process/internal/runner/catch_up.h"
 #include "daybook/runtime/partition.h"

@@ -3,7 +3,7 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/bus/command_record.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/process/internal/runner/own_processes.h"
 #include "daybook/runtime/partition.h"

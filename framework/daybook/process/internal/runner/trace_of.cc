@@ -6,7 +6,7 @@
 #include "daybook/base/internal/trace_context.h"
 #include "daybook/base/trace.h"
 #include "daybook/codec/envelope.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/todo.h"
 
 namespace daybook::process::internal {

@@ -15,7 +15,7 @@
 #include "daybook/bus/admin.h"
 #include "daybook/bus/bus.h"
 #include "daybook/bus/event_publisher.h"
-#include "daybook/core/log_place.h"
+#include "daybook/core/internal/log_place.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/topics/internal/publish/topic_retention.h"
 

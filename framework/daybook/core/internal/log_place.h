@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CORE_LOG_PLACE_H_
-#define DAYBOOK_CORE_LOG_PLACE_H_
+#ifndef DAYBOOK_CORE_INTERNAL_LOG_PLACE_H_
+#define DAYBOOK_CORE_INTERNAL_LOG_PLACE_H_
 
 #include <algorithm>
 #include <cstdint>
@@ -42,4 +42,4 @@ inline void RaiseTo(const LogPlace& place, LogPlaces& places) {
 
 }  // namespace daybook
 
-#endif  // DAYBOOK_CORE_LOG_PLACE_H_
+#endif  // DAYBOOK_CORE_INTERNAL_LOG_PLACE_H_

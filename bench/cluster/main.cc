@@ -22,7 +22,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
 #include "daybook/app/app.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/topics/cluster.h"
 #include "harness/closed_loop.h"
 #include "harness/open_loop.h"

@@ -8,7 +8,7 @@
 #include "daybook/app/app.h"
 #include "daybook/app/message_json.h"
 #include "daybook/auth/oidc.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/runtime/replay.h"
 #include "scenarios/notes.h"
 

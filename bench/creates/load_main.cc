@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/core/uuid.h"
 #include "harness/http_load.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/store/rocks/internal/recent_row.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
 

@@ -14,8 +14,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/base/check.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/families.h"
 #include "daybook/store/rocks/internal/format.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/synchronization/mutex.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 namespace daybook::bench {
 

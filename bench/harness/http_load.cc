@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 namespace daybook::bench {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <variant>
 
-#include "daybook/base/check.h"
-#include "daybook/base/uuid_source.h"
+#include "daybook/base/internal/check.h"
+#include "daybook/base/internal/uuid_source.h"
 
 namespace daybook::bench {
 namespace {

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "daybook/app/app.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/postgres/database.h"
 #include "daybook_bench/v1/customer.pb.h"
 

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/strings.h"
 #include "harness/http_load.h"
 #include "scenarios/notes.h"

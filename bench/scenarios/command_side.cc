@@ -5,9 +5,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::bench {

@@ -11,7 +11,7 @@
 #include "absl/flags/parse.h"
 #include "absl/flags/usage.h"
 #include "absl/time/time.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "scenarios/command_side.h"
 
 ABSL_FLAG(std::string, directory, "", "event store directory; created if missing");

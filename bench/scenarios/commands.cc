@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "floors/bare_writer.h"
 #include "floors/raw_log.h"

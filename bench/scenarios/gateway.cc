@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "beneficiary/capture/bos.h"
 #include "beneficiary/processes/beneficiary_app.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/capture/executor_sink.h"
 #include "daybook/capture/instance_gateway.h"
 #include "daybook/cdc/change_record.h"

@@ -1,7 +1,7 @@
 #include "scenarios/notes.h"
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 namespace daybook::bench {
 namespace {

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "absl/container/flat_hash_set.h"
-#include "daybook/base/check.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "floors/bare_writer.h"

@@ -14,7 +14,7 @@
 #include "absl/strings/str_replace.h"
 #include "consolidation/references/rules.h"
 #include "consolidation/types.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 namespace tables {
 namespace {

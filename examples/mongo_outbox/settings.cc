@@ -10,8 +10,8 @@
 #include "daybook/app/admin_protection.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
+#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/log.h"
-#include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 #include "daybook/topics/kafka_settings.h"
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 // Turns a fuzzed input into a parser's arguments.
 namespace daybook::fuzz {

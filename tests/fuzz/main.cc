@@ -11,7 +11,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/log.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/parsers.h"

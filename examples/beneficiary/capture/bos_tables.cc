@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 namespace beneficiary {
 namespace {

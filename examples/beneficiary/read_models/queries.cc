@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 namespace beneficiary {
 

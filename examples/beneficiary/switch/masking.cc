@@ -15,7 +15,7 @@
 #include "beneficiary/switch/internal/json_text.h"
 #include "beneficiary/switch/internal/visible_text.h"
 #include "daybook/base/hash.h"
-#include "daybook/base/shape.h"
+#include "daybook/base/internal/shape.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/query.h"
 

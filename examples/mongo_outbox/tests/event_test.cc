@@ -6,7 +6,7 @@
 #include <fstream>
 #include <set>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/status.h"
 
 namespace mongo_outbox {

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/admin_protection.h"
 #include "daybook/base/config.h"
-#include "daybook/base/peer_secret.h"
+#include "daybook/base/internal/peer_secret.h"
 #include "daybook/base/status.h"
 #include "daybook/http/admin_access.h"
 

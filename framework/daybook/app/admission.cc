@@ -11,7 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "daybook/app/conditions.h"
 #include "daybook/app/internal/api/authentication.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"

@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/caller.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/rate_limiter.h"
+#include "daybook/base/internal/rate_limiter.h"
 
 namespace daybook::app {
 

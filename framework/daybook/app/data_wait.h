@@ -7,7 +7,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/tls.h"
 #include "daybook/observe/admin_endpoints.h"
 #include "daybook/observe/shutdown_signal.h"
 

@@ -8,8 +8,8 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/app/admission.h"
-#include "daybook/base/peer_secret.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/peer_secret.h"
+#include "daybook/base/internal/tls.h"
 
 namespace daybook::app {
 

@@ -16,7 +16,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/app.h"
 #include "daybook/app/pipeline.h"
-#include "daybook/base/embedding.h"
+#include "daybook/base/internal/embedding.h"
 #include "daybook/base/status.h"
 
 namespace grpc {

@@ -13,12 +13,12 @@
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/app/internal/engine/model_check.h"
 #include "daybook/app/read_model_status.h"
-#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/check.h"
+#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/uuid_source.h"
 
 namespace daybook::app {
 namespace {

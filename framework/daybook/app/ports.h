@@ -8,8 +8,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/app/edge_settings.h"
-#include "daybook/base/peer_secret.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/peer_secret.h"
+#include "daybook/base/internal/tls.h"
 
 // Decides whether a program may use a port beyond loopback. App calls these functions itself. A program with its own
 // listeners calls them before it opens its data. docs/operate/ports.md has the rules.

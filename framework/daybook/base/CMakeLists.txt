@@ -1,13 +1,13 @@
 daybook_module(base
-  HEADERS check.h clock.h config.h hash.h internal/seeded_bugs.h log.h quick_mutexes.h rate_limiter.h reason.h
-          rising_clock.h secret_file.h shape.h status.h strings.h tls.h trace.h url.h uuid_source.h embedding.h
-          peer_secret.h
-  SOURCES check.cc clock.cc config.cc hash.cc internal/config_file.cc internal/text_file.cc log.cc quick_mutexes.cc
-          rate_limiter.cc reason.cc secret_file.cc seeded_bugs.cc shape.cc status.cc strings.cc tls.cc trace.cc
-          url.cc uuid_source.cc internal/periodic_task.cc internal/seal.cc internal/trace_context.cc
-          embedding.cc proxy_flag.cc internal/certificates.cc internal/credential_status.cc internal/renewed_tls.cc
+  HEADERS internal/check.h clock.h config.h hash.h internal/seeded_bugs.h log.h quick_mutexes.h internal/rate_limiter.h reason.h
+          internal/rising_clock.h internal/secret_file.h internal/shape.h status.h strings.h internal/tls.h internal/trace.h internal/url.h internal/uuid_source.h internal/embedding.h
+          internal/peer_secret.h
+  SOURCES internal/check.cc clock.cc config.cc hash.cc internal/config_file.cc internal/text_file.cc log.cc quick_mutexes.cc
+          internal/rate_limiter.cc reason.cc internal/secret_file.cc internal/seeded_bugs.cc internal/shape.cc status.cc strings.cc internal/tls.cc internal/trace.cc
+          internal/url.cc internal/uuid_source.cc internal/periodic_task.cc internal/seal.cc internal/trace_context.cc
+          internal/embedding.cc proxy_flag.cc internal/certificates.cc internal/credential_status.cc internal/renewed_tls.cc
           internal/budget.cc internal/process_limits.cc
-          internal/json_doubles.cc internal/parse_retention.cc internal/violations.cc peer_secret.cc
+          internal/json_doubles.cc internal/parse_retention.cc internal/violations.cc internal/peer_secret.cc
   HOT hash.cc
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
          absl::flat_hash_map absl::flat_hash_set absl::hash absl::flags
@@ -15,7 +15,7 @@ daybook_module(base
 # A program without settings does not need Abseil's flags.
 set_source_files_properties(config.cc proxy_flag.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # A program without TLS does not need libssl.
-set_source_files_properties(tls.cc internal/certificates.cc internal/renewed_tls.cc PROPERTIES
+set_source_files_properties(internal/tls.cc internal/certificates.cc internal/renewed_tls.cc PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON)
 # The direct SHA functions skip the provider lookup, which costs more than hashing a short text.
 target_compile_definitions(daybook_base PRIVATE OPENSSL_SUPPRESS_DEPRECATED)

@@ -7,7 +7,7 @@
 #include <cmath>
 
 #include "daybook/base/clock.h"
-#include "daybook/base/embedding.h"
+#include "daybook/base/internal/embedding.h"
 #include "daybook/base/strings.h"
 
 namespace daybook {

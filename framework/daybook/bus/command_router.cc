@@ -5,8 +5,8 @@
 #include <cstdint>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/shape.h"
 #include "daybook/base/reason.h"
-#include "daybook/base/shape.h"
 #include "daybook/bus/source_owner.h"
 #include "daybook/runtime/command_source.h"
 #include "daybook/v1/command_source.pb.h"

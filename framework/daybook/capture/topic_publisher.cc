@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/internal/size_limit.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/trace.h"
 #include "daybook/bus/internal/topic_setup.h"
 #include "daybook/bus/kept_topic.h"
 #include "daybook/capture/database.h"

@@ -7,7 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/base/trace.h"
+#include "daybook/base/internal/trace.h"
 
 namespace daybook::capture {
 

@@ -9,7 +9,7 @@
 
 namespace daybook::capture {
 
-// Begins a trace for each transaction of a captured database, as far as traces are recorded (base/trace.h). All
+// Begins a trace for each transaction of a captured database, as far as traces are recorded (base/internal/trace.h). All
 // commands that a transaction causes belong to its trace, whichever gateway sends them.
 //
 //   options.traceparent = traces.ContextOf(command);

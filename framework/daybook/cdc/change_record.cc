@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/hex.h"
-#include "daybook/base/shape.h"
+#include "daybook/base/internal/shape.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/cdc/internal/column_reader.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/status.h"
 #include "daybook/cdc/aggregate_mapping.h"
 

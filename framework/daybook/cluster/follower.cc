@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"

@@ -19,7 +19,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/base/rising_clock.h"
+#include "daybook/base/internal/rising_clock.h"
 #include "daybook/bus/bus.h"
 #include "daybook/bus/record.h"
 #include "daybook/cluster/journal_record.h"

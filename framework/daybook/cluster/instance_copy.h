@@ -8,8 +8,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "daybook/base/peer_secret.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/peer_secret.h"
+#include "daybook/base/internal/tls.h"
 #include "daybook/bus/bus.h"
 
 namespace daybook::cluster {

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/uuid_source.h"
+#include "daybook/base/internal/uuid_source.h"
 #include "daybook/bus/membership.h"
 #include "daybook/bus/producer.h"
 #include "daybook/cluster/follower.h"

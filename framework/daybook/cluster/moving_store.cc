@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/moving_readers.h"
 #include "daybook/cluster/internal/peer_logs.h"

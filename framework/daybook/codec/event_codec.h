@@ -12,7 +12,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/message_codec.h"

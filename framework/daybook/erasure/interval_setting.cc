@@ -2,7 +2,7 @@
 #include <string>
 
 #include "daybook/base/config.h"
-#include "daybook/base/embedding.h"
+#include "daybook/base/internal/embedding.h"
 #include "daybook/erasure/internal/start.h"
 
 DAYBOOK_FLAG(std::string, erasure_sweep, "Erasure", "24h",

@@ -14,9 +14,9 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/base/peer_secret.h"
-#include "daybook/base/rising_clock.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/peer_secret.h"
+#include "daybook/base/internal/rising_clock.h"
+#include "daybook/base/internal/tls.h"
 #include "daybook/forwarding/copy_state.h"
 #include "daybook/runtime/command_carrier.h"
 

@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/tls.h"
 
 namespace grpc {
 class ChannelCredentials;
@@ -66,7 +66,7 @@ struct ServerOptions {
   Reflection reflection = Reflection::kOn;
 
   // Called on one of the library's threads as each call ends; must not block or throw. The calls of a server that has
-  // it are also steps of traces (base/trace.h): methods find their own in the metadata traceparent, in place of the
+  // it are also steps of traces (base/internal/trace.h): methods find their own in the metadata traceparent, in place of the
   // caller's.
   std::function<void(const Answered&)> on_answered;
 

@@ -4,8 +4,8 @@
 #include <grpcpp/support/server_callback.h>
 #include <grpcpp/support/status.h>
 
-#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/log.h"
 #include "daybook/grpc/internal/metadata.h"
 #include "daybook/grpc/internal/queued_call.h"

@@ -8,10 +8,10 @@
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/environment.h"
-#include "daybook/base/peer_secret.h"
-#include "daybook/base/secret_file.h"
+#include "daybook/base/internal/peer_secret.h"
+#include "daybook/base/internal/secret_file.h"
+#include "daybook/base/internal/url.h"
 #include "daybook/base/status.h"
-#include "daybook/base/url.h"
 
 namespace daybook::http {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/http/internal/exchange.h"
 
 namespace daybook::http {

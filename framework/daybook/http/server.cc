@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/embedding.h"
 #include "daybook/base/internal/budget.h"
+#include "daybook/base/internal/check.h"
+#include "daybook/base/internal/embedding.h"
 #include "daybook/base/log.h"
 #include "daybook/base/quick_mutexes.h"
 #include "daybook/base/status.h"

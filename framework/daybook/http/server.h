@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/tls.h"
 #include "daybook/http/router.h"
 #include "daybook/http/types.h"
 
@@ -57,7 +57,7 @@ struct ServerOptions {
   std::size_t connections_max = 4096;
 
   // Called on the I/O thread after each answer, also for those the server gave itself; must not block or throw. The
-  // requests of a server that has it are also steps of traces (base/trace.h): handlers find their own in the header
+  // requests of a server that has it are also steps of traces (base/internal/trace.h): handlers find their own in the header
   // traceparent, in place of the caller's.
   std::function<void(const Answered&)> on_answered;
 

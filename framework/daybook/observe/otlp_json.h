@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "daybook/base/trace.h"
+#include "daybook/base/internal/trace.h"
 
 namespace daybook::observe {
 

@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/base/trace.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/observe/otlp_json.h"
 
 namespace daybook::observe {
@@ -28,7 +28,7 @@ struct TraceExporterOptions {
   absl::Duration stop_limit = absl::Seconds(2);       // after it, Stop drops what is left
 };
 
-// Takes the spans that this process records (base/trace.h) to a collector, on a thread of its own. Each is also a log
+// Takes the spans that this process records (base/internal/trace.h) to a collector, on a thread of its own. Each is also a log
 // line of the level debug, with the trace's id.
 //
 //   TraceExporter exporter({.process = {"payee", "1.2"}, .send = …});

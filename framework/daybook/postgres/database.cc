@@ -12,7 +12,7 @@
 #include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/app/internal/upgrade/upgrade_check.h"
 #include "daybook/app/internal/upgrade/upgrade_planner.h"
-#include "daybook/base/secret_file.h"
+#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/status.h"
 #include "daybook/postgres/internal/model.h"
 #include "daybook/postgres/internal/query_pool.h"

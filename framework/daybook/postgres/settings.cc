@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "daybook/base/config.h"
-#include "daybook/base/embedding.h"
+#include "daybook/base/internal/embedding.h"
 #include "daybook/postgres/database.h"
 
 DAYBOOK_FLAG(std::string, postgres_url, "PostgreSQL", "",

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "daybook/base/trace.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/runtime/internal/follow_ups.h"
 #include "daybook/runtime/internal/trace_request.h"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/synchronization/notification.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/codec/upcasters.h"
 #include "daybook/core/aggregate.h"
 #include "daybook/runtime/command.h"

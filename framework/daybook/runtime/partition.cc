@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/embedding.h"
+#include "daybook/base/internal/embedding.h"
 #include "daybook/base/quick_mutexes.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/internal/committer.h"

@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 namespace daybook::tool {
 

@@ -26,13 +26,13 @@ EXEMPT_FROM_TIDY = set(pathlib.Path(__file__).with_name("existing_files.txt").re
 
 # (rule, path pattern, reason). One that no longer excuses anything is itself reported.
 ALLOWED = [
-    ("printf", "framework/daybook/base/check.cc", "the last words before an abort go past every buffer and lock"),
+    ("printf", "framework/daybook/base/internal/check.cc", "the last words before an abort go past every buffer and lock"),
     ("printf", "framework/daybook/base/config.cc", "--help goes to standard output, before there is anything to log"),
     ("exit", "framework/daybook/base/config.cc", "--help and a wrong setting end the program before it has begun"),
     ("printf", "framework/daybook/capture/capture.cc", "prints what --dry_run and --missing_rows ask for"),
     ("printf", "framework/daybook/topics/kafka.cc", "prints the results of one-off tasks"),
     ("printf", "framework/daybook/store/rocks/internal/*.cc", "RocksDB hands its log lines over as a va_list"),
-    ("exit", "framework/daybook/base/check.cc", "a broken invariant of the program ends it: DAYBOOK_CHECK"),
+    ("exit", "framework/daybook/base/internal/check.cc", "a broken invariant of the program ends it: DAYBOOK_CHECK"),
     ("clock", "framework/daybook/base/clock.cc", "the one place that reads the machine's clock"),
     ("mutex", "framework/daybook/base/internal/wait.h", "its timeout must follow the monotonic clock"),
     ("example_words", "framework/daybook/app/identifiers.h", "the default of a released struct must stay"),
@@ -77,7 +77,7 @@ FORBIDDEN = {
     "random": (
         r"(?<![\w:.>])s?rand\(|\brandom_device\b|\bmt19937(?:_64)?\b|\babsl::(?:Insecure)?BitGen\b",
         (*BASE, "bench/", *IN_TESTS),
-        "take a daybook::UuidSource (base/uuid_source.h), or have the number given to you",
+        "take a daybook::UuidSource (base/internal/uuid_source.h), or have the number given to you",
     ),
     "rand": (r"(?<![\w:.>])s?rand\(", (), "a std::mt19937_64 with a seed that the test prints"),
     "mutex": (
@@ -116,9 +116,9 @@ FORBIDDEN = {
     "exit": (
         r"\b(?:std::)?(?:abort|_?exit|quick_exit|terminate)\(",
         (*MAINS, *IN_TESTS),
-        "return an absl::Status; for a broken invariant DAYBOOK_CHECK (base/check.h)",
+        "return an absl::Status; for a broken invariant DAYBOOK_CHECK (base/internal/check.h)",
     ),
-    "assert": (r"(?<![\w_])assert\(", (), "DAYBOOK_CHECK (base/check.h): it also holds in release builds"),
+    "assert": (r"(?<![\w_])assert\(", (), "DAYBOOK_CHECK (base/internal/check.h): it also holds in release builds"),
     "typeid": (r"\btypeid\(", (), "names on disk are protobuf's full type names, never C++ ones"),
     "regex": (r"\bstd::regex\b", ("bench/",), "check by hand: std::regex recurses, and overflows the stack"),
     "using_namespace": (r"\busing\s+namespace\s+(?!.*literals)", IN_TESTS, "name what you use"),

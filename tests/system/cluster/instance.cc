@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/check.h"
+#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/status.h"
-#include "daybook/base/uuid_source.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/account.h"

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "beneficiary/capture/bos_tables.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/status.h"
 #include "daybook/cdc/record_file.h"
 #include "daybook/testing/data_fault.h"

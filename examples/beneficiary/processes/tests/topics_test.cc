@@ -15,7 +15,7 @@
 #include "beneficiary/domain/topics.h"
 #include "beneficiary/processes/aggregates.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/uuid_source.h"
+#include "daybook/base/internal/uuid_source.h"
 #include "daybook/bus/command_record.h"
 #include "daybook/bus/event_record.h"
 #include "daybook/bus/source_owner.h"

@@ -16,7 +16,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/app.h"
 #include "daybook/app/tests/recipes.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/status.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"

@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/core/aggregate.h"
 #include "daybook/core/outbox.h"
 #include "recipes_test/v1/recipes.pb.h"

@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/tls.h"
 
 // Checks the contents of TLS files. Parts without a path are skipped. Errors are kInvalidArgument, and name the file.
 namespace daybook::internal {

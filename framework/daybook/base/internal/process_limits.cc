@@ -12,7 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "daybook/base/embedding.h"
+#include "daybook/base/internal/embedding.h"
 
 namespace daybook::internal {
 namespace {

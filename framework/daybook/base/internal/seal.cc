@@ -5,8 +5,8 @@
 
 #include <memory>
 
-#include "daybook/base/check.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/check.h"
 
 namespace daybook::internal {
 namespace {

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/trace.h"
 
 namespace daybook::internal {
 namespace {

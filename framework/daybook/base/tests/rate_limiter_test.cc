@@ -1,4 +1,4 @@
-#include "daybook/base/rate_limiter.h"
+#include "daybook/base/internal/rate_limiter.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "daybook/base/shape.h"
+#include "daybook/base/internal/shape.h"
 
 #include <gtest/gtest.h>
 

@@ -9,10 +9,10 @@
 #include "absl/flags/reflection.h"
 #include "absl/strings/str_replace.h"
 #include "daybook/base/config.h"
+#include "daybook/base/internal/peer_secret.h"
+#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/internal/text_file.h"
-#include "daybook/base/peer_secret.h"
-#include "daybook/base/secret_file.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/tls.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/testing/test_certificates.h"
 

@@ -1,4 +1,4 @@
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/tls.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

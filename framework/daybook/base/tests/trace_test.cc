@@ -1,4 +1,4 @@
-#include "daybook/base/trace.h"
+#include "daybook/base/internal/trace.h"
 
 #include <gtest/gtest.h>
 

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/trace.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/bus/event_publisher.h"
 #include "daybook/bus/internal/deliveries.h"
 #include "daybook/bus/internal/erasing_types.h"

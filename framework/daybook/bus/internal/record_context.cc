@@ -3,8 +3,8 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/shape.h"
 #include "daybook/base/reason.h"
-#include "daybook/base/shape.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::bus::internal {

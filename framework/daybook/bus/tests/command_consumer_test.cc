@@ -7,8 +7,8 @@
 #include <thread>
 
 #include "absl/strings/match.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/base/reason.h"
-#include "daybook/base/trace.h"
 #include "daybook/bus/command_record.h"
 #include "daybook/bus/tests/crashing_bus.h"
 #include "daybook/bus/tests/published_log.h"

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook_test/v1/parcel.pb.h"
 
 namespace daybook::capture {

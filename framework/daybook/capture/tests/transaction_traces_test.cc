@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "daybook/base/trace.h"
+#include "daybook/base/internal/trace.h"
 
 namespace daybook::capture {
 namespace {

@@ -15,8 +15,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/rising_clock.h"
 #include "daybook/base/internal/wait.h"
-#include "daybook/base/rising_clock.h"
 #include "daybook/forwarding/remote_copy.h"
 #include "daybook/v1/forwarding.pb.h"
 

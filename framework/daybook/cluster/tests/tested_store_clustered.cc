@@ -1,6 +1,6 @@
 #include <utility>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/cluster/tests/journaled_store.h"
 #include "daybook/runtime/tests/tested_store.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/console/internal/key_cache.h"

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "absl/status/statusor.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/tls.h"
 
 namespace daybook::forwarding {
 

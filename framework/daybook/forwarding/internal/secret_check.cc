@@ -7,8 +7,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/rate_limiter.h"
 #include "daybook/base/log.h"
-#include "daybook/base/rate_limiter.h"
 #include "daybook/base/reason.h"
 
 namespace daybook::forwarding {

@@ -3,7 +3,7 @@
 
 #include <grpcpp/grpcpp.h>
 
-#include "daybook/base/peer_secret.h"
+#include "daybook/base/internal/peer_secret.h"
 #include "daybook/grpc/internal/guarded_service.h"
 
 // Authenticates the calls between instances by their shared secret. Thread safety: free functions.

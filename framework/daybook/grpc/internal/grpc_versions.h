@@ -8,9 +8,9 @@
 #include <memory>
 #include <string>
 
+#include "daybook/base/internal/tls.h"
 #include "daybook/base/log.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/tls.h"
 
 #if defined(GRPC_CPP_VERSION_MAJOR) && GRPC_CPP_VERSION_MAJOR * 1000 + GRPC_CPP_VERSION_MINOR >= 1065
 #define DAYBOOK_GRPC_LOGS_THROUGH_ABSEIL

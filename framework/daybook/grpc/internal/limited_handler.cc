@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/status.h"
 #include "daybook/grpc/internal/grpc_versions.h"
 #include "daybook/grpc/internal/guarded_handler.h"

@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/tls.h"
 
 namespace daybook::rpc::internal {
 

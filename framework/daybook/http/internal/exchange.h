@@ -22,7 +22,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/base/internal/budget.h"
-#include "daybook/base/trace.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/http/responder.h"
 #include "daybook/http/response.h"
 #include "daybook/http/response_stream.h"

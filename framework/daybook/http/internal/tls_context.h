@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/tls.h"
 
 namespace daybook::http::internal {
 

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/base/trace.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/http/tests/fixture.h"
 
 namespace daybook::http {

@@ -13,7 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/hex.h"
-#include "daybook/base/secret_file.h"
+#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/status.h"
 
 namespace daybook::postgres::internal {

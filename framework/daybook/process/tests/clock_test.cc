@@ -9,7 +9,7 @@
 #include <variant>
 
 #include "absl/time/time.h"
-#include "daybook/base/rising_clock.h"
+#include "daybook/base/internal/rising_clock.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/rising_clock.h"
+#include "daybook/base/internal/rising_clock.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/process/tests/relay.h"

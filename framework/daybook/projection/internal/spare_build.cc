@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/packed_position.h"

@@ -7,10 +7,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/internal/seeded_bugs.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/base/trace.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/projection/internal/keys.h"
 #include "daybook/projection/internal/packed_position.h"

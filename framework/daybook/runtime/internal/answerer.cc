@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/runtime/internal/work.h"
 

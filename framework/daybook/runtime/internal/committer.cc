@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"

@@ -5,14 +5,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/internal/prefetch.h"
 #include "daybook/base/internal/seeded_bugs.h"
+#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/internal/violations.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/base/uuid_source.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/runtime/internal/leader_input.h"
 #include "daybook/runtime/internal/load_state.h"

@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/internal/seeded_bugs.h"
 
 namespace daybook::runtime::internal {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/internal/fields.h"
 

@@ -1,7 +1,7 @@
 #include "daybook/store/internal/durable_watermark.h"
 
-#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/check.h"
 
 namespace daybook::store::internal {
 

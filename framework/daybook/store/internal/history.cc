@@ -10,12 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/internal/hex.h"
+#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/uuid_source.h"
 
 namespace daybook::store::internal {
 

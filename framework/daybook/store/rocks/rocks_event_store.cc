@@ -9,7 +9,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/internal/prefetch.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 namespace daybook::testing {
 

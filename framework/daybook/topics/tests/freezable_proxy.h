@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 namespace daybook::topics {
 

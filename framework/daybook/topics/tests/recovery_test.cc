@@ -18,8 +18,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/engine/command_gate.h"
+#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
-#include "daybook/base/uuid_source.h"
 #include "daybook/bus/event_record.h"
 #include "daybook/bus/topic_event_source.h"
 #include "daybook/runtime/tests/named.h"

@@ -22,7 +22,7 @@
 #include "daybook/app/message_json.h"
 #include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/shape.h"
+#include "daybook/base/internal/shape.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/dead_letter.h"

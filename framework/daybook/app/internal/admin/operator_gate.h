@@ -3,8 +3,8 @@
 
 #include "absl/status/status.h"
 #include "daybook/app/edge_settings.h"
+#include "daybook/base/internal/peer_secret.h"
 #include "daybook/base/log.h"
-#include "daybook/base/peer_secret.h"
 #include "daybook/http/router.h"
 
 // Decides who may use the admin address, and writes the audit log. Thread safety: free functions.

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/engine/model_check.h"
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"

@@ -3,7 +3,7 @@
 #include <boost/json.hpp>
 #include <string>
 
-#include "daybook/base/shape.h"
+#include "daybook/base/internal/shape.h"
 
 namespace daybook::app {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/trace.h"
 #include "daybook/observe/metrics.h"
 
 namespace daybook::app {

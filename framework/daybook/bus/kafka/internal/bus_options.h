@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/tls.h"
 #include "daybook/bus/kafka/internal/sasl_login.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 

@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "absl/functional/function_ref.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/tls.h"
 
 namespace daybook::bus::internal {
 

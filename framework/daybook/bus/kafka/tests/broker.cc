@@ -10,9 +10,9 @@
 #include <csignal>
 #include <utility>
 
-#include "daybook/base/check.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/uuid_source.h"
+#include "daybook/base/internal/check.h"
+#include "daybook/base/internal/uuid_source.h"
 
 namespace daybook::testing {
 namespace {

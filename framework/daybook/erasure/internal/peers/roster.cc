@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/text_file.h"
+#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/uuid_source.h"
 #include "google/protobuf/text_format.h"
 
 namespace daybook::erasure::internal {

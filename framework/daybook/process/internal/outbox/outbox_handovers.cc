@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/internal/trace_context.h"
 #include "daybook/bus/command_record.h"
 #include "daybook/core/internal/log_place.h"

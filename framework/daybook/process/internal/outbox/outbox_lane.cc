@@ -4,8 +4,8 @@
 #include <iterator>
 #include <vector>
 
-#include "daybook/base/check.h"
 #include "daybook/base/internal/budget.h"
+#include "daybook/base/internal/check.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/internal/trace_context.h"
 #include "daybook/base/log.h"

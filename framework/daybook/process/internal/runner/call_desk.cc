@@ -16,10 +16,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/base/internal/trace_context.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
-#include "daybook/base/trace.h"
 #include "daybook/process/internal/refusals.h"
 
 namespace daybook::process::internal {

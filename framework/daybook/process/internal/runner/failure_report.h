@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "daybook/base/rate_limiter.h"
+#include "daybook/base/internal/rate_limiter.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/process/call.h"
 

@@ -3,8 +3,8 @@
 #include <atomic>
 
 #include "absl/status/statusor.h"
+#include "daybook/base/internal/trace.h"
 #include "daybook/base/internal/trace_context.h"
-#include "daybook/base/trace.h"
 #include "daybook/codec/envelope.h"
 #include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/todo.h"

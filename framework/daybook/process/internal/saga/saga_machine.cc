@@ -17,9 +17,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/rate_limiter.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
-#include "daybook/base/rate_limiter.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/process/internal/refusals.h"

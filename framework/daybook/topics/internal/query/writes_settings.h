@@ -8,8 +8,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_split.h"
 #include "daybook/app/edge_settings.h"
-#include "daybook/base/peer_secret.h"
-#include "daybook/base/tls.h"
+#include "daybook/base/internal/peer_secret.h"
+#include "daybook/base/internal/tls.h"
 
 namespace daybook::topics::internal {
 

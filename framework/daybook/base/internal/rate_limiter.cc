@@ -1,10 +1,10 @@
-#include "daybook/base/rate_limiter.h"
+#include "daybook/base/internal/rate_limiter.h"
 
 #include <algorithm>
 #include <cmath>
 #include <utility>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 namespace daybook {
 

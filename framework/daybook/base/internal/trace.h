@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_BASE_TRACE_H_
-#define DAYBOOK_BASE_TRACE_H_
+#ifndef DAYBOOK_BASE_INTERNAL_TRACE_H_
+#define DAYBOOK_BASE_INTERNAL_TRACE_H_
 
 #include <atomic>
 #include <cstddef>
@@ -89,4 +89,4 @@ std::uint64_t DroppedSpans();
 
 }  // namespace daybook
 
-#endif  // DAYBOOK_BASE_TRACE_H_
+#endif  // DAYBOOK_BASE_INTERNAL_TRACE_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_BASE_CHECK_H_
-#define DAYBOOK_BASE_CHECK_H_
+#ifndef DAYBOOK_BASE_INTERNAL_CHECK_H_
+#define DAYBOOK_BASE_INTERNAL_CHECK_H_
 
 #include <string_view>
 
@@ -17,4 +17,4 @@ namespace daybook::internal {
 [[noreturn]] void CheckFailed(const char* file, int line, std::string_view condition, std::string_view message);
 }  // namespace daybook::internal
 
-#endif  // DAYBOOK_BASE_CHECK_H_
+#endif  // DAYBOOK_BASE_INTERNAL_CHECK_H_

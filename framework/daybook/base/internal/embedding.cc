@@ -1,4 +1,4 @@
-#include "daybook/base/embedding.h"
+#include "daybook/base/internal/embedding.h"
 
 #include <atomic>
 #include <cstdlib>

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_BASE_PEER_SECRET_H_
-#define DAYBOOK_BASE_PEER_SECRET_H_
+#ifndef DAYBOOK_BASE_INTERNAL_PEER_SECRET_H_
+#define DAYBOOK_BASE_INTERNAL_PEER_SECRET_H_
 
 #include <string>
 #include <string_view>
@@ -35,4 +35,4 @@ struct PeerSecret {
 
 }  // namespace daybook
 
-#endif  // DAYBOOK_BASE_PEER_SECRET_H_
+#endif  // DAYBOOK_BASE_INTERNAL_PEER_SECRET_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_BASE_SHAPE_H_
-#define DAYBOOK_BASE_SHAPE_H_
+#ifndef DAYBOOK_BASE_INTERNAL_SHAPE_H_
+#define DAYBOOK_BASE_INTERNAL_SHAPE_H_
 
 #include <string>
 #include <string_view>
@@ -23,4 +23,4 @@ std::string TypeNameOrShape(std::string_view text);
 
 }  // namespace daybook
 
-#endif  // DAYBOOK_BASE_SHAPE_H_
+#endif  // DAYBOOK_BASE_INTERNAL_SHAPE_H_

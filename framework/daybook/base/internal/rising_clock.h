@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_BASE_RISING_CLOCK_H_
-#define DAYBOOK_BASE_RISING_CLOCK_H_
+#ifndef DAYBOOK_BASE_INTERNAL_RISING_CLOCK_H_
+#define DAYBOOK_BASE_INTERNAL_RISING_CLOCK_H_
 
 #include <algorithm>
 #include <atomic>
@@ -46,4 +46,4 @@ class RisingClock final : public Clock {
 
 }  // namespace daybook
 
-#endif  // DAYBOOK_BASE_RISING_CLOCK_H_
+#endif  // DAYBOOK_BASE_INTERNAL_RISING_CLOCK_H_

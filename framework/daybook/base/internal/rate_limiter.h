@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_BASE_RATE_LIMITER_H_
-#define DAYBOOK_BASE_RATE_LIMITER_H_
+#ifndef DAYBOOK_BASE_INTERNAL_RATE_LIMITER_H_
+#define DAYBOOK_BASE_INTERNAL_RATE_LIMITER_H_
 
 #include <cstddef>
 #include <string>
@@ -66,4 +66,4 @@ class RateLimiter {
 
 }  // namespace daybook
 
-#endif  // DAYBOOK_BASE_RATE_LIMITER_H_
+#endif  // DAYBOOK_BASE_INTERNAL_RATE_LIMITER_H_

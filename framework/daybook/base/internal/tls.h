@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_BASE_TLS_H_
-#define DAYBOOK_BASE_TLS_H_
+#ifndef DAYBOOK_BASE_INTERNAL_TLS_H_
+#define DAYBOOK_BASE_INTERNAL_TLS_H_
 
 #include <functional>
 #include <memory>
@@ -68,4 +68,4 @@ class RenewedTls {
 }  // namespace internal
 }  // namespace daybook
 
-#endif  // DAYBOOK_BASE_TLS_H_
+#endif  // DAYBOOK_BASE_INTERNAL_TLS_H_

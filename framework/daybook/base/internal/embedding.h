@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_BASE_EMBEDDING_H_
-#define DAYBOOK_BASE_EMBEDDING_H_
+#ifndef DAYBOOK_BASE_INTERNAL_EMBEDDING_H_
+#define DAYBOOK_BASE_INTERNAL_EMBEDDING_H_
 
 #include <functional>
 #include <span>
@@ -59,4 +59,4 @@ bool SendToLogSink(const LogRecord& record);
 }  // namespace internal
 }  // namespace daybook
 
-#endif  // DAYBOOK_BASE_EMBEDDING_H_
+#endif  // DAYBOOK_BASE_INTERNAL_EMBEDDING_H_

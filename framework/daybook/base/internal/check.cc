@@ -1,4 +1,4 @@
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 #include <cstdio>
 #include <cstdlib>

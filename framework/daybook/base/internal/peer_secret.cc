@@ -1,4 +1,4 @@
-#include "daybook/base/peer_secret.h"
+#include "daybook/base/internal/peer_secret.h"
 
 #include <openssl/crypto.h>
 
@@ -10,7 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
-#include "daybook/base/secret_file.h"
+#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/status.h"
 
 namespace daybook {

@@ -1,4 +1,4 @@
-#include "daybook/base/uuid_source.h"
+#include "daybook/base/internal/uuid_source.h"
 
 #include <openssl/sha.h>
 #include <pthread.h>
@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <atomic>
 
-#include "daybook/base/check.h"
+#include "daybook/base/internal/check.h"
 
 namespace daybook {
 namespace {

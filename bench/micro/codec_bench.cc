@@ -1,8 +1,8 @@
 #include <benchmark/benchmark.h>
 
 #include "beneficiary/domain/beneficiary.h"
-#include "daybook/codec/envelope.h"
 #include "daybook/codec/event_codec.h"
+#include "daybook/codec/internal/envelope.h"
 #include "micro/samples.h"
 
 namespace daybook::bench {

@@ -27,7 +27,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/base/internal/uuid_source.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/erasure/sweep.h"
 #include "daybook/http/clients.h"
 #include "daybook/store/rocks/rocks_event_store.h"

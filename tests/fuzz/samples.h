@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/store/event_store.h"
 
 // Values that several parsers encode as their seeds.

@@ -21,8 +21,8 @@
 #include "daybook/app/local_only.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
 #include "daybook/codec/event_codec.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace beneficiary::write_back {
 

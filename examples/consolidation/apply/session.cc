@@ -20,7 +20,7 @@
 #include "consolidation/plan.h"
 #include "consolidation/references/rules.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 
 DAYBOOK_FLAG(std::string, reapply, "Destination", "",

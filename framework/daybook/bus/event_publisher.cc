@@ -33,7 +33,7 @@
 #include "daybook/bus/internal/topic_limits.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/bus/internal/topic_watch.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/store/internal/history.h"
 
 namespace daybook::bus {

@@ -11,7 +11,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/record_context.h"
 #include "daybook/cloudevents/binary_mode.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::bus {
 namespace {

@@ -13,7 +13,7 @@
 #include "daybook/base/internal/shape.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::cloudevents {
 namespace {

@@ -43,7 +43,7 @@ std::string SourceOf(std::string_view category, PartitionId partition);
 std::string SequenceText(Position sequence);
 
 // CloudEvents 1.0, Kafka protocol binding, binary content mode: the context as headers ("ce_" and the attribute's name,
-// UTF-8; content-type), the data alone in the record's value. Attributes are those of codec/envelope.h.
+// UTF-8; content-type), the data alone in the record's value. Attributes are those of codec/internal/envelope.h.
 //
 //   HeaderList headers;
 //   DAYBOOK_RETURN_IF_ERROR(EncodeBinary(context, headers));

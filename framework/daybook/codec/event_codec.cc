@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::codec::internal {
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/log.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/process/internal/refusals.h"
 #include "daybook/process/internal/runner/catch_up.h"
 #include "daybook/process/internal/runner/runner_impl.h"

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/projection/internal/log_source.h"
 #include "daybook/store/internal/history.h"
 

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::runtime {
 

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/http/query.h"
 #include "daybook/tool/admin_client.h"
 

@@ -14,7 +14,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/projection/read_model.h"
 #include "daybook/store/rocks/rocks_event_reader.h"

@@ -8,7 +8,7 @@
 
 #include "beneficiary/write_back/write_back.h"
 #include "daybook/app/engine.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/v1/process.pb.h"
 
 namespace beneficiary {

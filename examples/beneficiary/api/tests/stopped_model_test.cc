@@ -8,7 +8,7 @@
 #include "beneficiary/processes/beneficiary_app.h"
 #include "daybook/app/caller.h"
 #include "daybook/base/reason.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/testing/eventually.h"
 
 namespace beneficiary {

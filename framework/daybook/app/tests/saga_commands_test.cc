@@ -10,7 +10,7 @@
 #include "daybook/app/tests/account_sagas.h"
 #include "daybook/app/tests/order_saga.h"
 #include "daybook/base/internal/uuid_source.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/process/process_aggregate.h"
 
 namespace saga_test {

@@ -4,7 +4,7 @@
 #include "daybook/bus/dead_letter.h"
 #include "daybook/bus/internal/answered_offsets.h"
 #include "daybook/cloudevents/headers.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::bus::internal {
 namespace {

@@ -19,7 +19,7 @@
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/recovery_writer.h"
 #include "daybook/bus/internal/topic_tail.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/store/internal/history.h"
 
 namespace daybook::bus::internal {

@@ -19,7 +19,7 @@
 #include "daybook/bus/internal/partition_reader.h"
 #include "daybook/bus/internal/state_record.h"
 #include "daybook/cloudevents/binary_mode.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::bus::internal {
 namespace {

@@ -17,7 +17,7 @@
 #include "daybook/bus/send_and_wait.h"
 #include "daybook/bus/tests/crashing_bus.h"
 #include "daybook/bus/tests/published_log.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/forwarding_bus.h"
 

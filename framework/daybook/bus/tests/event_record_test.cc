@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "daybook/base/reason.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::bus {
 namespace {

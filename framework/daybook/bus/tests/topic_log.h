@@ -14,7 +14,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/event_record.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::bus {
 

@@ -10,7 +10,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/cluster/journal_record.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/store/internal/outcome_marker.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::cluster::internal {
 namespace {

@@ -9,7 +9,7 @@
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/v1/process.pb.h"

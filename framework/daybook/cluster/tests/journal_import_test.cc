@@ -16,7 +16,7 @@
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/internal/split_plan.h"
 #include "daybook/cluster/journal_topic.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/runtime/partition_set.h"

@@ -1,4 +1,4 @@
-// The documented table of attributes is the one in codec/envelope.h.
+// The documented table of attributes is the one in codec/internal/envelope.h.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/v1/envelope.pb.h"
 
 namespace daybook::codec {

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "daybook/codec/envelope.h"
 #include "daybook/codec/event_codec.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook_test/v1/account.pb.h"
 
 namespace daybook::codec {

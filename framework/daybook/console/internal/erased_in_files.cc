@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/advance.h"

@@ -4,7 +4,7 @@
 
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/console/internal/process_steps.h"
 #include "daybook/console/internal/scan.h"

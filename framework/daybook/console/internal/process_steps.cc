@@ -8,7 +8,7 @@
 
 #include "absl/time/time.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 
 namespace daybook::console::internal {

@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/internal/check.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/console/internal/key_cache.h"
 #include "daybook/console/internal/source.h"

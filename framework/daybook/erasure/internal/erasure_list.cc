@@ -9,7 +9,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/erasure/sweep.h"
 #include "daybook/store/rocks/internal/log_rewrite.h"

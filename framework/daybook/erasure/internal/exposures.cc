@@ -5,7 +5,7 @@
 
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/erasure/internal/sweep/rewrite.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 

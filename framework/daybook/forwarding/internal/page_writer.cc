@@ -4,7 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::forwarding {
 

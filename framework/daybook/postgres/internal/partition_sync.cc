@@ -8,7 +8,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/postgres/internal/catalog.h"
 
 namespace daybook::postgres::internal {

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 

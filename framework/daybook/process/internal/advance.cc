@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/internal/personal_data.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/core/internal/log_place.h"

@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/log.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/process/internal/reserved_key.h"
 #include "daybook/process/internal/runner/trace_of.h"

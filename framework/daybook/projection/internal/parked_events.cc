@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/projection/internal/checkpoint.h"
 #include "daybook/projection/internal/external_model.h"

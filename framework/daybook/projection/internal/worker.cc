@@ -11,7 +11,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/projection/internal/keys.h"
 #include "daybook/projection/internal/packed_position.h"
 

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "daybook/codec/envelope.h"
 #include "daybook/codec/event_codec.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/core/projection.h"
 #include "daybook/projection/projector.h"
 #include "daybook/store/memory/memory_event_store.h"

@@ -13,7 +13,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/runtime/internal/answer.h"
 #include "daybook/runtime/internal/find_outcome.h"
 

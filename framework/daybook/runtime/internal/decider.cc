@@ -13,7 +13,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/runtime/internal/leader_input.h"
 #include "daybook/runtime/internal/load_state.h"
 #include "daybook/runtime/internal/nul_check.h"

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/runtime/internal/cached_parts.h"
 #include "daybook/runtime/internal/follow_ups.h"

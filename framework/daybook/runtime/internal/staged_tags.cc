@@ -7,7 +7,7 @@
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/internal/personal_data.h"
 
 namespace daybook::runtime::internal {

@@ -11,7 +11,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/runtime/tests/account.h"

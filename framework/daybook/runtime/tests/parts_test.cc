@@ -11,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/runtime/tests/named.h"
 #include "daybook/store/rocks/rocks_file_system.h"

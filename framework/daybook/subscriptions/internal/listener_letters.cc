@@ -10,7 +10,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/dead_letter_mark.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/internal/personal_data.h"
 
 namespace daybook::subscriptions::internal {

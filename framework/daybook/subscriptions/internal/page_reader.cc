@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/subscriptions/internal/conversion.h"
 
 namespace daybook::subscriptions::internal {

@@ -5,7 +5,7 @@
 
 #include "absl/flags/reflection.h"
 #include "daybook/base/config.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/fake_clock.h"
 #include "daybook/testing/test_certificates.h"

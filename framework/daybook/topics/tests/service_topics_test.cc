@@ -8,7 +8,7 @@
 
 #include "absl/synchronization/notification.h"
 #include "daybook/base/internal/uuid_source.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/runtime/tests/named.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/testing/forgetting_bus.h"

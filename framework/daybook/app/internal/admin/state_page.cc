@@ -21,7 +21,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/internal/personal_data.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/console/internal/erased_in_files.h"

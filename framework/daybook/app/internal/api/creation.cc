@@ -5,7 +5,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::app::internal {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/process/internal/outbox/outbox_process.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/runtime/internal/load_state.h"

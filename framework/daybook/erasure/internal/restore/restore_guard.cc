@@ -11,7 +11,7 @@
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/store/rocks/internal/log_rewrite.h"
 
 namespace daybook::erasure::internal {

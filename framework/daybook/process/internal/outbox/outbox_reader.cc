@@ -10,7 +10,7 @@
 #include "daybook/base/internal/budget.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/erasing_types.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::process::internal {
 namespace {

@@ -5,7 +5,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/process/internal/saga/saga_machine.h"
 
 namespace daybook::process::internal {

@@ -16,7 +16,7 @@
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/reserved_key.h"
 #include "daybook/process/internal/runner/catch_up.h"

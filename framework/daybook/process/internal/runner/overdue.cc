@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/process/internal/todo.h"
 

@@ -3,7 +3,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 namespace daybook::process::internal {
 namespace {

@@ -5,7 +5,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/base/internal/trace.h"
 #include "daybook/base/internal/trace_context.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/todo.h"
 

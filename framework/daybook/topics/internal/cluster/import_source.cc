@@ -20,7 +20,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/internal/split_streams.h"

@@ -1,4 +1,4 @@
-#include "daybook/codec/envelope.h"
+#include "daybook/codec/internal/envelope.h"
 
 #include <cstring>
 #include <utility>

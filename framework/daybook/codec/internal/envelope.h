@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CODEC_ENVELOPE_H_
-#define DAYBOOK_CODEC_ENVELOPE_H_
+#ifndef DAYBOOK_CODEC_INTERNAL_ENVELOPE_H_
+#define DAYBOOK_CODEC_INTERNAL_ENVELOPE_H_
 
 #include <array>
 #include <cstdint>
@@ -99,4 +99,4 @@ inline constexpr std::array<CloudEventAttribute, 18> kCloudEventAttributes = {{
 
 }  // namespace daybook::codec
 
-#endif  // DAYBOOK_CODEC_ENVELOPE_H_
+#endif  // DAYBOOK_CODEC_INTERNAL_ENVELOPE_H_

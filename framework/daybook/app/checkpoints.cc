@@ -28,8 +28,8 @@
 #include "daybook/codec/schema_compatibility.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/internal/history_file.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/store/internal/register_file.h"
-#include "daybook/store/movable_log.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::app {

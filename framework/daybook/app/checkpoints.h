@@ -9,7 +9,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/http/router.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 
 namespace daybook::app {
 

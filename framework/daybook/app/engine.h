@@ -30,7 +30,7 @@
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 #include "daybook/store/key_value.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 
 namespace daybook::app {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "daybook/http/router.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 
 namespace daybook::app {
 

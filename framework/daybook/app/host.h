@@ -21,7 +21,7 @@
 #include "daybook/observe/admin_endpoints.h"
 #include "daybook/observe/health.h"
 #include "daybook/observe/metrics.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 
 namespace daybook::bus {
 class DeadLetterBox;

@@ -13,7 +13,7 @@
 #include "daybook/bus/dead_letter_box.h"
 #include "daybook/capture/instance_gateway.h"
 #include "daybook/store/key_value.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 
 namespace daybook::capture {
 

@@ -1,5 +1,5 @@
 daybook_module(store
-  HEADERS event_store.h key_value.h movable_log.h memory/memory_event_store.h memory/memory_key_value.h
+  HEADERS event_store.h key_value.h internal/movable_log.h memory/memory_event_store.h memory/memory_key_value.h
   SOURCES event_store.cc key_value.cc internal/batch_checks.cc internal/data_layout.cc internal/durable_watermark.cc
           internal/split_streams.cc internal/batch_encoding.cc internal/commit_buffer.cc internal/register_file.cc
           internal/history.cc internal/history_file.cc internal/log_subscription.cc memory/memory_event_store.cc
@@ -9,8 +9,8 @@ daybook_module(store
 
 # The engine on disk; RocksDB stays in this folder.
 daybook_module(rocks
-  HEADERS rocks/rocks_checkpoint.h rocks/rocks_event_reader.h rocks/rocks_event_store.h rocks/rocks_file_system.h
-          rocks/rocks_key_value.h rocks/rocks_verification.h
+  HEADERS rocks/internal/rocks_checkpoint.h rocks/rocks_event_reader.h rocks/rocks_event_store.h rocks/internal/rocks_file_system.h
+          rocks/rocks_key_value.h rocks/internal/rocks_verification.h
   SOURCES rocks/rocks_event_store.cc rocks/rocks_key_value.cc rocks/internal/checkpoint.cc
           rocks/internal/committed_mark.cc rocks/internal/crc32c.cc rocks/internal/cursors.cc
           rocks/internal/event_reader.cc rocks/internal/families.cc rocks/internal/format.cc rocks/internal/format2.cc

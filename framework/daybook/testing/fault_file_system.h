@@ -30,7 +30,7 @@ enum class Unsynced {
 // this shows what is durable: killing a process does not, since the page cache survives it.
 //
 //   FaultFileSystem faults;
-//   auto store = store::OpenRocksEventStoreOn(faults.file_system(), options);   // store/rocks/rocks_file_system.h
+//   auto store = store::OpenRocksEventStoreOn(faults.file_system(), options);   // store/rocks/internal/rocks_file_system.h
 //   … append …
 //   faults.PowerOff();       // nothing reaches the disk any more
 //   store->reset();

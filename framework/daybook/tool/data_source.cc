@@ -17,7 +17,7 @@
 #include "daybook/http/query.h"
 #include "daybook/projection/model_origin.h"
 #include "daybook/store/rocks/internal/directory_check.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/tool/admin_client.h"

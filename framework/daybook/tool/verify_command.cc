@@ -17,7 +17,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/internal/split_streams.h"
-#include "daybook/store/rocks/rocks_verification.h"
+#include "daybook/store/rocks/internal/rocks_verification.h"
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/backup_list.h"
 #include "daybook/tool/backup_report.h"

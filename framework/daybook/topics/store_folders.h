@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 
 namespace daybook::topics {
 

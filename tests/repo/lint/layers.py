@@ -210,7 +210,7 @@ RELEASED_INTERNAL_MEMBERS = {
     "daybook/projection/follower.h": ["RowScopes", "scopes"],
     "daybook/projection/projector.h": ["Index", "AddExternal", "External"],
     "daybook/runtime/partition.h": ["StreamCheck", "check_load", "check_create", "check_values", "check_rights"],
-    "daybook/store/movable_log.h": ["MovableLog"],
+    "daybook/store/internal/movable_log.h": ["MovableLog"],
 }
 
 # A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.

@@ -9,7 +9,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/read_mark.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 std::string daybook::bus::AwaitedPartition::Explain() const {
   return absl::StrCat(", the oldest for the leader of partition ", partition.value(),

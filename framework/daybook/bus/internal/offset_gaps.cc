@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::bus::internal {
 namespace {

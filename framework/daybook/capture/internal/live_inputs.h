@@ -25,7 +25,7 @@
 #include "daybook/capture/topic_publisher.h"
 #include "daybook/cdc/gateway.h"
 #include "daybook/store/key_value.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 
 namespace daybook::capture::internal {
 

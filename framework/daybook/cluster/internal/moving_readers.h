@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "daybook/cluster/internal/peer_logs.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::cluster::internal {
 

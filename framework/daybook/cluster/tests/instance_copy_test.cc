@@ -22,7 +22,7 @@
 #include "daybook/forwarding/folder_copy.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/harness.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/testing/temporary_directory.h"
 

@@ -18,7 +18,7 @@
 #include "daybook/process/internal/pending_work.h"
 #include "daybook/process/todo_list.h"
 #include "daybook/projection/internal/model_marks.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/v1/process.pb.h"
 
 namespace daybook::erasure::internal {

@@ -20,7 +20,7 @@
 #include "daybook/erasure/internal/peers/note_store.h"
 #include "daybook/erasure/internal/rules.h"
 #include "daybook/store/event_store.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/v1/erasure.pb.h"
 
 namespace daybook::erasure::internal {

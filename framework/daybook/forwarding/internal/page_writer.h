@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "daybook/store/event_store.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/v1/forwarding.pb.h"
 
 namespace daybook::forwarding {

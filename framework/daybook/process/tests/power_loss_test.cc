@@ -18,7 +18,7 @@
 #include "absl/time/time.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/tests/bank.h"
-#include "daybook/store/rocks/rocks_file_system.h"
+#include "daybook/store/rocks/internal/rocks_file_system.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"

@@ -12,7 +12,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/projection/follower.h"
 #include "daybook/projection/internal/staged_writer.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::projection::internal {
 

@@ -4,7 +4,7 @@
 #include <filesystem>
 
 #include "daybook/projection/tests/picky.h"
-#include "daybook/store/rocks/rocks_file_system.h"
+#include "daybook/store/rocks/internal/rocks_file_system.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/fault_file_system.h"
 #include "daybook/testing/temporary_directory.h"

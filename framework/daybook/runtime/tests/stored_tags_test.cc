@@ -14,7 +14,7 @@
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/runtime/tests/named.h"
 #include "daybook/runtime/tests/named_releases.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/testing/temporary_directory.h"
 

@@ -9,7 +9,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/v1/subscriptions.pb.h"
 
 namespace daybook::subscriptions::internal {

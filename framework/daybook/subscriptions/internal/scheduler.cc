@@ -6,7 +6,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::subscriptions::internal {
 namespace {

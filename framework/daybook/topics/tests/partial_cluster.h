@@ -11,7 +11,7 @@
 #include "absl/strings/match.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/erasure/tests/patients.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/tool/erasures_command.h"
 #include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/cluster/backup_catch_up.h"

@@ -15,7 +15,7 @@
 #include "daybook/app/app.h"
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/process/tests/relay.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/seeded_bug.h"
 #include "daybook/testing/temporary_directory.h"

@@ -14,7 +14,7 @@
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/projection/internal/parked_erasures.h"
 #include "daybook/projection/internal/rebuilds.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {

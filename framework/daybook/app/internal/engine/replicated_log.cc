@@ -6,7 +6,7 @@
 #include "daybook/app/internal/upgrade/tag_check.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/stored_tags.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {

@@ -21,8 +21,8 @@
 #include "daybook/runtime/last_recorded_at.h"
 #include "daybook/runtime/partition_set.h"
 #include "daybook/store/internal/history.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/store/memory/memory_event_store.h"
-#include "daybook/store/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {

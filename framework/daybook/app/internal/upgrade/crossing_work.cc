@@ -21,7 +21,7 @@
 #include "daybook/codec/message_codec.h"
 #include "daybook/process/internal/saga/saga_machine.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {

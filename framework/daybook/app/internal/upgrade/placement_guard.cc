@@ -15,8 +15,8 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/fixed_input.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/store/internal/split_streams.h"
-#include "daybook/store/movable_log.h"
 
 namespace daybook::app::internal {
 

@@ -8,7 +8,7 @@
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/runtime/internal/outbox_cursors.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {

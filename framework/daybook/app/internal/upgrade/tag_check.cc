@@ -15,7 +15,7 @@
 #include "daybook/app/internal/upgrade/fold_sample.h"
 #include "daybook/app/internal/upgrade/log_sample.h"
 #include "daybook/base/status.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/store/rocks/internal/tag_table.h"
 
 namespace daybook::app::internal {

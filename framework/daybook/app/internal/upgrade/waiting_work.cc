@@ -24,7 +24,7 @@
 #include "daybook/codec/schema_compatibility.h"
 #include "daybook/process/internal/runner/runner_access.h"
 #include "daybook/runtime/noted_processes.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 #include "google/protobuf/descriptor.pb.h"
 
 namespace daybook::app::internal {

@@ -9,7 +9,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/data_layout.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::erasure::internal {
 namespace {

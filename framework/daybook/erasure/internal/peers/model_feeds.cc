@@ -13,7 +13,7 @@
 #include "daybook/base/status.h"
 #include "daybook/erasure/internal/filtered_log.h"
 #include "daybook/projection/internal/rebuilds.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::erasure::internal {
 namespace {

@@ -23,7 +23,7 @@
 #include "daybook/erasure/internal/sweep/rewrite.h"
 #include "daybook/projection/internal/rebuilds.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::erasure::internal {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/status.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::erasure::internal {
 

@@ -11,7 +11,7 @@
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/erasure/internal/sweep/rewrite.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::erasure::internal {
 namespace {

@@ -13,13 +13,13 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/status.h"
-#include "daybook/store/movable_log.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/store/rocks/internal/commit_tap.h"
 #include "daybook/store/rocks/internal/committed_mark.h"
 #include "daybook/store/rocks/internal/live_files.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
 #include "daybook/store/rocks/internal/rocks_key_value_impl.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
 
 namespace daybook::store {
 namespace internal {

@@ -11,7 +11,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/format.h"
 #include "daybook/store/rocks/internal/open.h"
-#include "daybook/store/rocks/rocks_verification.h"
+#include "daybook/store/rocks/internal/rocks_verification.h"
 
 namespace daybook::store::internal {
 

@@ -14,8 +14,8 @@
 #include "daybook/store/rocks/internal/index_repair.h"
 #include "daybook/store/rocks/internal/log_end.h"
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
+#include "daybook/store/rocks/internal/rocks_file_system.h"
 #include "daybook/store/rocks/internal/spare_logs.h"
-#include "daybook/store/rocks/rocks_file_system.h"
 
 namespace daybook::store {
 namespace internal {

@@ -8,9 +8,9 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/range_deletes.h"
+#include "daybook/store/rocks/internal/rocks_file_system.h"
 #include "daybook/store/rocks/internal/rocks_key_value_impl.h"
 #include "daybook/store/rocks/internal/rocksdb_versions.h"
-#include "daybook/store/rocks/rocks_file_system.h"
 
 namespace daybook::store {
 namespace internal {

@@ -22,8 +22,8 @@
 #include "daybook/store/rocks/internal/log_end.h"
 #include "daybook/store/rocks/internal/open.h"
 #include "daybook/store/rocks/internal/rocks_status.h"
+#include "daybook/store/rocks/internal/rocks_verification.h"
 #include "daybook/store/rocks/internal/table_footers.h"
-#include "daybook/store/rocks/rocks_verification.h"
 
 namespace daybook::store {
 namespace internal {

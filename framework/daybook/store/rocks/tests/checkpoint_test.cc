@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/tests/files.h"
 #include "daybook/store/memory/memory_event_store.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/store/rocks/tests/fault_rig.h"

@@ -13,9 +13,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/store/rocks/internal/rocks_verification.h"
 #include "daybook/store/rocks/internal/tag_table.h"
 #include "daybook/store/rocks/rocks_key_value.h"
-#include "daybook/store/rocks/rocks_verification.h"
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
 #include "daybook/store/rocks/tests/traces.h"

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/strings/numbers.h"
-#include "daybook/store/rocks/rocks_file_system.h"
+#include "daybook/store/rocks/internal/rocks_file_system.h"
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/crash_work.h"
 #include "daybook/store/rocks/tests/fault_rig.h"

@@ -17,7 +17,7 @@
 
 #include "daybook/base/reason.h"
 #include "daybook/store/rocks/internal/log_rewrite.h"
-#include "daybook/store/rocks/rocks_verification.h"
+#include "daybook/store/rocks/internal/rocks_verification.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
 
 namespace daybook::store {

@@ -13,9 +13,9 @@
 #include "daybook/base/tests/files.h"
 #include "daybook/store/rocks/internal/format.h"
 #include "daybook/store/rocks/internal/manifest_journal.h"
+#include "daybook/store/rocks/internal/rocks_verification.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_key_value.h"
-#include "daybook/store/rocks/rocks_verification.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
 
 namespace daybook::store {

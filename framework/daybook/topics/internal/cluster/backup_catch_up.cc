@@ -22,7 +22,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/directory_check.h"
-#include "daybook/store/rocks/rocks_checkpoint.h"
+#include "daybook/store/rocks/internal/rocks_checkpoint.h"
 #include "daybook/topics/internal/cluster/borrowed_replicas.h"
 #include "daybook/topics/internal/cluster/journal_cut.h"
 #include "daybook/topics/internal/cluster/lent_replicas.h"

@@ -16,7 +16,7 @@
 #include "daybook/erasure/internal/start.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/directory_check.h"
-#include "daybook/store/rocks/rocks_verification.h"
+#include "daybook/store/rocks/internal/rocks_verification.h"
 
 namespace daybook::topics::internal {
 namespace {

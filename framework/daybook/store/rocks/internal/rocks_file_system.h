@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_STORE_ROCKS_ROCKS_FILE_SYSTEM_H_
-#define DAYBOOK_STORE_ROCKS_ROCKS_FILE_SYSTEM_H_
+#ifndef DAYBOOK_STORE_ROCKS_INTERNAL_ROCKS_FILE_SYSTEM_H_
+#define DAYBOOK_STORE_ROCKS_INTERNAL_ROCKS_FILE_SYSTEM_H_
 
 #include <memory>
 
@@ -26,4 +26,4 @@ absl::StatusOr<std::unique_ptr<KeyValue>> OpenRocksKeyValueOn(std::shared_ptr<ro
 
 }  // namespace daybook::store
 
-#endif  // DAYBOOK_STORE_ROCKS_ROCKS_FILE_SYSTEM_H_
+#endif  // DAYBOOK_STORE_ROCKS_INTERNAL_ROCKS_FILE_SYSTEM_H_

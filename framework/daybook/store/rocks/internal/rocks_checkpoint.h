@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_STORE_ROCKS_ROCKS_CHECKPOINT_H_
-#define DAYBOOK_STORE_ROCKS_ROCKS_CHECKPOINT_H_
+#ifndef DAYBOOK_STORE_ROCKS_INTERNAL_ROCKS_CHECKPOINT_H_
+#define DAYBOOK_STORE_ROCKS_INTERNAL_ROCKS_CHECKPOINT_H_
 
 #include <string>
 #include <vector>
@@ -52,4 +52,4 @@ absl::StatusOr<Checkpoint> MakeCheckpoint(const std::vector<OpenStore>& stores, 
 
 }  // namespace daybook::store
 
-#endif  // DAYBOOK_STORE_ROCKS_ROCKS_CHECKPOINT_H_
+#endif  // DAYBOOK_STORE_ROCKS_INTERNAL_ROCKS_CHECKPOINT_H_

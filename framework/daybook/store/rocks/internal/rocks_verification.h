@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_STORE_ROCKS_ROCKS_VERIFICATION_H_
-#define DAYBOOK_STORE_ROCKS_ROCKS_VERIFICATION_H_
+#ifndef DAYBOOK_STORE_ROCKS_INTERNAL_ROCKS_VERIFICATION_H_
+#define DAYBOOK_STORE_ROCKS_INTERNAL_ROCKS_VERIFICATION_H_
 
 #include <cstdint>
 #include <functional>
@@ -50,4 +50,4 @@ absl::Status CheckTableFile(const std::string& file);
 
 }  // namespace daybook::store
 
-#endif  // DAYBOOK_STORE_ROCKS_ROCKS_VERIFICATION_H_
+#endif  // DAYBOOK_STORE_ROCKS_INTERNAL_ROCKS_VERIFICATION_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_STORE_MOVABLE_LOG_H_
-#define DAYBOOK_STORE_MOVABLE_LOG_H_
+#ifndef DAYBOOK_STORE_INTERNAL_MOVABLE_LOG_H_
+#define DAYBOOK_STORE_INTERNAL_MOVABLE_LOG_H_
 
 #include <functional>
 #include <memory>
@@ -105,4 +105,4 @@ inline absl::Status CheckReachable(EventStore& log) {
 
 }  // namespace daybook::store
 
-#endif  // DAYBOOK_STORE_MOVABLE_LOG_H_
+#endif  // DAYBOOK_STORE_INTERNAL_MOVABLE_LOG_H_

@@ -12,7 +12,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/cloudevents/headers.h"
+#include "daybook/cloudevents/internal/headers.h"
 
 namespace daybook::bench {
 namespace {

@@ -16,7 +16,7 @@
 #include "daybook/bus/command_record.h"
 #include "daybook/bus/event_record.h"
 #include "daybook/bus/kafka/kafka_bus.h"
-#include "daybook/cloudevents/headers.h"
+#include "daybook/cloudevents/internal/headers.h"
 #include "daybook/core/uuid.h"
 #include "daybook/http/client.h"
 #include "transfers/v1/topics.pb.h"

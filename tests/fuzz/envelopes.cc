@@ -5,7 +5,7 @@
 
 #include "daybook/bus/command_record.h"
 #include "daybook/bus/event_record.h"
-#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/codec/internal/envelope.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/parsers.h"

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/record_context.h"
-#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
 
 namespace daybook::bus {
 

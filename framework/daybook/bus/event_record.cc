@@ -10,7 +10,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/record_context.h"
-#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/codec/internal/envelope.h"
 
 namespace daybook::bus {

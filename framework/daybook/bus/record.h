@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/cloudevents/headers.h"
+#include "daybook/cloudevents/internal/headers.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/timestamp.h"
 

@@ -14,7 +14,7 @@
 #include "daybook/bus/event_record.h"
 #include "daybook/bus/internal/merged_log.h"
 #include "daybook/bus/internal/shared_tail.h"
-#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
 
 namespace daybook::bus {
 namespace {

@@ -1,6 +1,6 @@
 daybook_module(cloudevents
-  HEADERS binary_mode.h headers.h
-  SOURCES binary_mode.cc headers.cc
+  HEADERS internal/binary_mode.h internal/headers.h
+  SOURCES internal/binary_mode.cc internal/headers.cc
   PUBLIC daybook::codec)
 
 if(DAYBOOK_BUILD_TESTS)

@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/app/extension.h"
-#include "daybook/cloudevents/headers.h"
+#include "daybook/cloudevents/internal/headers.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/store/event_store.h"
 

@@ -19,7 +19,7 @@
 #include "daybook/bus/command_record.h"
 #include "daybook/bus/event_record.h"
 #include "daybook/bus/source_owner.h"
-#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/topics/tests/topic_service.h"

@@ -3,7 +3,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/dead_letter.h"
 #include "daybook/bus/internal/answered_offsets.h"
-#include "daybook/cloudevents/headers.h"
+#include "daybook/cloudevents/internal/headers.h"
 #include "daybook/codec/internal/envelope.h"
 
 namespace daybook::bus::internal {

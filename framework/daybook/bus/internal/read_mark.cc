@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "daybook/base/hash.h"
-#include "daybook/cloudevents/headers.h"
+#include "daybook/cloudevents/internal/headers.h"
 
 namespace daybook::bus::internal {
 

@@ -7,7 +7,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/event_record.h"
-#include "daybook/cloudevents/headers.h"
+#include "daybook/cloudevents/internal/headers.h"
 
 namespace daybook::bus::internal {
 namespace {

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/cloudevents/binary_mode.h"
-#include "daybook/cloudevents/headers.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
+#include "daybook/cloudevents/internal/headers.h"
 
 namespace daybook::bus::internal {
 

@@ -12,7 +12,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/partition_reader.h"
 #include "daybook/bus/internal/state_changes.h"
-#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
 
 namespace daybook::bus::internal {
 namespace {

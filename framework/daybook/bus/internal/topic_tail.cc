@@ -18,7 +18,7 @@
 #include "daybook/bus/internal/event_substitute.h"
 #include "daybook/bus/internal/partition_reader.h"
 #include "daybook/bus/internal/state_record.h"
-#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/codec/internal/envelope.h"
 
 namespace daybook::bus::internal {

@@ -15,7 +15,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/grpc/internal/byte_service.h"
 #include "daybook/grpc/internal/metadata.h"
 #include "daybook/grpc/status.h"

@@ -22,7 +22,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/event_record.h"
-#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/http/query.h"
 #include "daybook/http/response_stream.h"
 #include "daybook/subscriptions/internal/page_pace.h"

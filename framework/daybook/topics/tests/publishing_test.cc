@@ -16,7 +16,7 @@
 #include "daybook/bus/memory/memory_bus.h"
 #include "daybook/bus/send_and_wait.h"
 #include "daybook/bus/topic_event_source.h"
-#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"

@@ -1,4 +1,4 @@
-#include "daybook/cloudevents/binary_mode.h"
+#include "daybook/cloudevents/internal/binary_mode.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "daybook/cloudevents/headers.h"
+#include "daybook/cloudevents/internal/headers.h"
 
 namespace daybook::cloudevents {
 

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CLOUDEVENTS_HEADERS_H_
-#define DAYBOOK_CLOUDEVENTS_HEADERS_H_
+#ifndef DAYBOOK_CLOUDEVENTS_INTERNAL_HEADERS_H_
+#define DAYBOOK_CLOUDEVENTS_INTERNAL_HEADERS_H_
 
 #include <cstddef>
 #include <optional>
@@ -54,4 +54,4 @@ class HeaderList {
 
 }  // namespace daybook::cloudevents
 
-#endif  // DAYBOOK_CLOUDEVENTS_HEADERS_H_
+#endif  // DAYBOOK_CLOUDEVENTS_INTERNAL_HEADERS_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CLOUDEVENTS_BINARY_MODE_H_
-#define DAYBOOK_CLOUDEVENTS_BINARY_MODE_H_
+#ifndef DAYBOOK_CLOUDEVENTS_INTERNAL_BINARY_MODE_H_
+#define DAYBOOK_CLOUDEVENTS_INTERNAL_BINARY_MODE_H_
 
 #include <span>
 #include <string>
@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/cloudevents/headers.h"
+#include "daybook/cloudevents/internal/headers.h"
 #include "daybook/core/recorded.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/strong.h"
@@ -71,4 +71,4 @@ bool IsBinaryMode(std::span<const Header> headers);
 
 }  // namespace daybook::cloudevents
 
-#endif  // DAYBOOK_CLOUDEVENTS_BINARY_MODE_H_
+#endif  // DAYBOOK_CLOUDEVENTS_INTERNAL_BINARY_MODE_H_

@@ -35,9 +35,9 @@
 #include "daybook/process/process_aggregate.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/todo_list.h"
-#include "daybook/runtime/placement.h"
+#include "daybook/runtime/internal/placement.h"
+#include "daybook/runtime/internal/stored_tags.h"
 #include "daybook/runtime/snapshot_policy.h"
-#include "daybook/runtime/stored_tags.h"
 
 namespace daybook {
 

@@ -64,7 +64,7 @@ struct EngineOptions {
   std::string data_dir;     // holds events/0 and read-models; "" = in memory, for tests
   bool must_exist = false;  // refuse a directory without a store
   bool needs_init = false;  // refuse a directory without a log, as a service does until --init has run
-  // The number of logs, each with its own command thread (runtime/partition_set.h). Fixed once there is data.
+  // The number of logs, each with its own command thread (runtime/internal/partition_set.h). Fixed once there is data.
   std::size_t partitions = 1;
   // Set if several instances share the log. `partitions` is then ignored, and the data directory holds a replica.
   std::shared_ptr<SharedLog> shared_log;

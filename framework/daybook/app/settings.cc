@@ -7,7 +7,7 @@
 #include "daybook/base/internal/budget.h"
 #include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/status.h"
-#include "daybook/runtime/partition_set.h"
+#include "daybook/runtime/internal/partition_set.h"
 
 DAYBOOK_FLAG(std::string, data_dir, "Data", "", "where events and read models are stored; see --init");
 DAYBOOK_FLAG(bool, must_exist, "Data", false,

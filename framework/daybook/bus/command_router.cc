@@ -8,7 +8,7 @@
 #include "daybook/base/internal/shape.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/source_owner.h"
-#include "daybook/runtime/command_source.h"
+#include "daybook/runtime/internal/command_source.h"
 #include "daybook/v1/command_source.pb.h"
 
 namespace daybook::bus {

@@ -34,8 +34,8 @@
 #include "daybook/cluster/internal/watched_producer.h"
 #include "daybook/cluster/journal_owner.h"
 #include "daybook/forwarding/remote_copy.h"
-#include "daybook/runtime/forwarding_partition.h"
-#include "daybook/runtime/partition_set.h"
+#include "daybook/runtime/internal/forwarding_partition.h"
+#include "daybook/runtime/internal/partition_set.h"
 
 namespace daybook::cluster {
 namespace {

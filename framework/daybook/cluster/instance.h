@@ -32,7 +32,7 @@
 #include "daybook/forwarding/command_server.h"
 #include "daybook/forwarding/copy_state.h"
 #include "daybook/forwarding/folder_copy.h"
-#include "daybook/runtime/command_carrier.h"
+#include "daybook/runtime/internal/command_carrier.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 

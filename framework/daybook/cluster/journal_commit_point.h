@@ -17,7 +17,7 @@
 #include "daybook/cluster/journal_record.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/uuid.h"
-#include "daybook/runtime/commit_point.h"
+#include "daybook/runtime/internal/commit_point.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::cluster {
@@ -42,7 +42,7 @@ struct JournalCommitPointOptions {
 // Confirm. A term ends with its first error. The follower, the store and the producer outlive it, and the next commit
 // point and the next Partition use them.
 //
-// Thread safety: as runtime/commit_point.h says; Cancel from any thread. Follower and producer outlive it. A follower
+// Thread safety: as runtime/internal/commit_point.h says; Cancel from any thread. Follower and producer outlive it. A follower
 // has one commit point at a time.
 // Errors, in all of which the term is over:
 //   kAborted, TERM_OVER          another instance has taken over. Of this batch nothing was stored.

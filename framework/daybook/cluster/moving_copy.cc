@@ -9,7 +9,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/replica_source.h"
-#include "daybook/runtime/last_recorded_at.h"
+#include "daybook/runtime/internal/last_recorded_at.h"
 
 namespace daybook::cluster {
 namespace {

@@ -20,7 +20,7 @@
 #include "daybook/cluster/owner_watch.h"
 #include "daybook/cluster/replica.h"
 #include "daybook/core/strong.h"
-#include "daybook/runtime/moving_partition.h"
+#include "daybook/runtime/internal/moving_partition.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::cluster {

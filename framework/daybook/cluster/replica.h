@@ -20,9 +20,9 @@
 #include "daybook/cluster/journal_commit_point.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/uuid.h"
-#include "daybook/runtime/forwarding_partition.h"
+#include "daybook/runtime/internal/forwarding_partition.h"
+#include "daybook/runtime/internal/standing_partition.h"
 #include "daybook/runtime/partition.h"
-#include "daybook/runtime/standing_partition.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::cluster {

@@ -18,7 +18,7 @@
 #include "daybook/base/internal/rising_clock.h"
 #include "daybook/base/internal/tls.h"
 #include "daybook/forwarding/copy_state.h"
-#include "daybook/runtime/command_carrier.h"
+#include "daybook/runtime/internal/command_carrier.h"
 
 namespace daybook::v1 {
 class Copies;

@@ -25,8 +25,8 @@
 #include "daybook/process/internal/saga/saga_machine.h"
 #include "daybook/runtime/command_batch.h"
 #include "daybook/runtime/internal/follow_ups.h"
+#include "daybook/runtime/internal/noted_processes.h"
 #include "daybook/runtime/internal/state_copies.h"
-#include "daybook/runtime/noted_processes.h"
 
 namespace daybook::process {
 

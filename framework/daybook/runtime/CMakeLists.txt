@@ -1,14 +1,14 @@
 daybook_module(runtime
-  HEADERS command.h command_batch.h command_carrier.h command_source.h commit_point.h executor.h forwarding_partition.h
-          input_progress.h last_recorded_at.h moving_partition.h noted_processes.h partition.h partition_set.h
-          placement.h remote_partition.h replay.h snapshot_policy.h standing_partition.h stored_tags.h
+  HEADERS command.h command_batch.h internal/command_carrier.h internal/command_source.h internal/commit_point.h executor.h internal/forwarding_partition.h
+          internal/input_progress.h internal/last_recorded_at.h internal/moving_partition.h internal/noted_processes.h partition.h internal/partition_set.h
+          internal/placement.h internal/remote_partition.h replay.h snapshot_policy.h internal/standing_partition.h internal/stored_tags.h
           internal/aggregate_ops.h internal/load_state.h internal/replayer.h
-  SOURCES command_batch.cc command_carrier.cc forwarding_partition.cc last_recorded_at.cc moving_partition.cc
-          noted_processes.cc partition.cc partition_set.cc placement.cc standing_partition.cc stored_tags.cc
+  SOURCES command_batch.cc internal/command_carrier.cc internal/forwarding_partition.cc internal/last_recorded_at.cc internal/moving_partition.cc
+          internal/noted_processes.cc partition.cc internal/partition_set.cc internal/placement.cc internal/standing_partition.cc internal/stored_tags.cc
           internal/aggregate_ops.cc internal/answer.cc internal/answerer.cc internal/committer.cc internal/decider.cc
           internal/find_outcome.cc internal/load_state.cc internal/outcome_codec.cc internal/request_queue.cc
           internal/snapshot_writer.cc internal/staged_tags.cc internal/state_cache.cc internal/stream_reader.cc
-          internal/spare_rows.cc internal/trace_request.cc command_source.cc remote_partition.cc internal/replayer.cc
+          internal/spare_rows.cc internal/trace_request.cc internal/command_source.cc internal/remote_partition.cc internal/replayer.cc
           internal/trial_partition.cc internal/follow_ups.cc internal/request_without_tags.cc internal/nul_check.cc
           internal/spill_file.cc internal/state_copies.cc internal/cached_parts.cc internal/outbox_cursors.cc
           internal/quiet_snapshots.cc

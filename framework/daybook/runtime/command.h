@@ -17,7 +17,7 @@
 #include "daybook/core/strong.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/core/uuid.h"
-#include "daybook/runtime/input_progress.h"
+#include "daybook/runtime/internal/input_progress.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::runtime {

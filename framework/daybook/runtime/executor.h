@@ -15,8 +15,8 @@
 #include "daybook/runtime/command_batch.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/runtime/internal/load_state.h"
+#include "daybook/runtime/internal/placement.h"
 #include "daybook/runtime/partition.h"
-#include "daybook/runtime/placement.h"
 #include "daybook/runtime/snapshot_policy.h"
 
 namespace daybook::runtime {

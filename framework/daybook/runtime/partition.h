@@ -17,8 +17,8 @@
 #include "daybook/core/stream_id.h"
 #include "daybook/core/strong.h"
 #include "daybook/runtime/command.h"
-#include "daybook/runtime/commit_point.h"
-#include "daybook/runtime/placement.h"
+#include "daybook/runtime/internal/commit_point.h"
+#include "daybook/runtime/internal/placement.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::runtime {

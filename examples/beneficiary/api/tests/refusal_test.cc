@@ -16,7 +16,7 @@
 #include "beneficiary/api/tests/refusal_kit.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/runtime/forwarding_partition.h"
+#include "daybook/runtime/internal/forwarding_partition.h"
 
 namespace beneficiary {
 

@@ -29,9 +29,9 @@
 #include "daybook/process/process_runner.h"
 #include "daybook/projection/projector.h"
 #include "daybook/runtime/executor.h"
+#include "daybook/runtime/internal/placement.h"
+#include "daybook/runtime/internal/stored_tags.h"
 #include "daybook/runtime/partition.h"
-#include "daybook/runtime/placement.h"
-#include "daybook/runtime/stored_tags.h"
 #include "daybook/store/key_value.h"
 
 namespace daybook::process {

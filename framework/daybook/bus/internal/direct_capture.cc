@@ -12,7 +12,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/fixed_input.h"
-#include "daybook/runtime/last_recorded_at.h"
+#include "daybook/runtime/internal/last_recorded_at.h"
 
 namespace daybook::bus::internal {
 namespace {

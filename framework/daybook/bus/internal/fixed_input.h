@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "daybook/runtime/input_progress.h"
+#include "daybook/runtime/internal/input_progress.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 

@@ -9,8 +9,8 @@
 #include "daybook/bus/bus.h"
 #include "daybook/bus/command_router.h"
 #include "daybook/bus/event_publisher.h"
+#include "daybook/runtime/internal/stored_tags.h"
 #include "daybook/runtime/internal/trial_partition.h"
-#include "daybook/runtime/stored_tags.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::bus::internal {

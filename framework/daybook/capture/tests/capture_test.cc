@@ -19,7 +19,7 @@
 #include "daybook/capture/instance_gateway.h"
 #include "daybook/capture/tests/parcel_database.h"
 #include "daybook/http/testing/client.h"
-#include "daybook/runtime/last_recorded_at.h"
+#include "daybook/runtime/internal/last_recorded_at.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/temporary_directory.h"
 

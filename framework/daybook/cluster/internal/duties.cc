@@ -15,7 +15,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/fixed_input.h"
-#include "daybook/runtime/input_progress.h"
+#include "daybook/runtime/internal/input_progress.h"
 #include "daybook/runtime/internal/leader_work.h"
 
 namespace daybook::cluster::internal {

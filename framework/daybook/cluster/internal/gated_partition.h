@@ -11,8 +11,8 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/runtime/internal/standing_partition.h"
 #include "daybook/runtime/partition.h"
-#include "daybook/runtime/standing_partition.h"
 
 namespace daybook::cluster::internal {
 

@@ -21,7 +21,7 @@ using runtime::internal::OutboxCursors;
 using runtime::internal::OutboxProgress;
 
 constexpr char kMarkerSuffix[] = "/~split";
-constexpr std::string_view kProcessNotes = "daybook.processes";  // runtime/noted_processes.h
+constexpr std::string_view kProcessNotes = "daybook.processes";  // runtime/internal/noted_processes.h
 
 bool IsStep(const store::EventView& event) { return event.type == codec::TypeName<v1::ProcessAdvanced>(); }
 bool IsDeclaration(const store::EventView& event) { return event.type == codec::TypeName<v1::ProcessDeclared>(); }

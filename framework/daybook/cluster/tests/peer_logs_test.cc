@@ -21,7 +21,7 @@
 #include "daybook/cluster/internal/log_server.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/tests/relay.h"
-#include "daybook/runtime/partition_set.h"
+#include "daybook/runtime/internal/partition_set.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/testing/eventually.h"

@@ -11,7 +11,7 @@
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/cluster/replica.h"
 #include "daybook/runtime/executor.h"
-#include "daybook/runtime/stored_tags.h"
+#include "daybook/runtime/internal/stored_tags.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/runtime/tests/named_releases.h"
 #include "daybook/store/memory/memory_event_store.h"

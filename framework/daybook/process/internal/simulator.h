@@ -23,7 +23,7 @@
 #include "daybook/core/projection.h"
 #include "daybook/core/recorded.h"
 #include "daybook/process/call.h"
-#include "daybook/runtime/placement.h"
+#include "daybook/runtime/internal/placement.h"
 #include "daybook/v1/process.pb.h"
 
 // What testing::Simulation does that does not depend on the user's types.

@@ -16,7 +16,7 @@
 #include "daybook/process/tests/bank.h"
 #include "daybook/process/tests/relay.h"
 #include "daybook/projection/read_model.h"
-#include "daybook/runtime/partition_set.h"
+#include "daybook/runtime/internal/partition_set.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"

@@ -9,7 +9,7 @@
 #include "daybook/process/internal/runner/overdue.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/process/tests/bank.h"
-#include "daybook/runtime/noted_processes.h"
+#include "daybook/runtime/internal/noted_processes.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"

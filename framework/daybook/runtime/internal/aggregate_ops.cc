@@ -11,7 +11,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/runtime/command_source.h"
+#include "daybook/runtime/internal/command_source.h"
 
 namespace daybook::runtime::internal {
 namespace {

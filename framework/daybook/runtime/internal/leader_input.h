@@ -6,7 +6,7 @@
 
 #include "daybook/core/strong.h"
 #include "daybook/runtime/command.h"
-#include "daybook/runtime/input_progress.h"
+#include "daybook/runtime/internal/input_progress.h"
 
 namespace daybook::runtime::internal {
 

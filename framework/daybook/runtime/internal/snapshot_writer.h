@@ -10,7 +10,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/runtime/commit_point.h"
+#include "daybook/runtime/internal/commit_point.h"
 #include "daybook/runtime/internal/work.h"
 #include "daybook/store/event_store.h"
 

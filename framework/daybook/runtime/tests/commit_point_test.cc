@@ -1,4 +1,4 @@
-#include "daybook/runtime/commit_point.h"
+#include "daybook/runtime/internal/commit_point.h"
 
 #include <gtest/gtest.h>
 

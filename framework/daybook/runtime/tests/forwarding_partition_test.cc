@@ -1,4 +1,4 @@
-#include "daybook/runtime/forwarding_partition.h"
+#include "daybook/runtime/internal/forwarding_partition.h"
 
 #include <gtest/gtest.h>
 
@@ -13,8 +13,8 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/reason.h"
 #include "daybook/core/uuid.h"
-#include "daybook/runtime/remote_partition.h"
-#include "daybook/runtime/standing_partition.h"
+#include "daybook/runtime/internal/remote_partition.h"
+#include "daybook/runtime/internal/standing_partition.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/testing/eventually.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daybook/runtime/stored_tags.h"
+#include "daybook/runtime/internal/stored_tags.h"
 #include "daybook/runtime/tests/named.h"
 
 namespace daybook::runtime {

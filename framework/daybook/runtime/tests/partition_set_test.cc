@@ -1,5 +1,5 @@
 // What callers of one partition rely on, with one and with several.
-#include "daybook/runtime/partition_set.h"
+#include "daybook/runtime/internal/partition_set.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "daybook/runtime/standing_partition.h"
+#include "daybook/runtime/internal/standing_partition.h"
 
 #include <gtest/gtest.h>
 

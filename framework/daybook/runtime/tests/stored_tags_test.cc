@@ -1,5 +1,5 @@
 // Releases with other TagsOf take turns at one log on disk.
-#include "daybook/runtime/stored_tags.h"
+#include "daybook/runtime/internal/stored_tags.h"
 
 #include <gtest/gtest.h>
 

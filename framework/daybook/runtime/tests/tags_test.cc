@@ -13,7 +13,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/runtime/command_batch.h"
-#include "daybook/runtime/stored_tags.h"
+#include "daybook/runtime/internal/stored_tags.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/runtime/tests/named.h"
 #include "daybook/runtime/tests/passing_store.h"

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "daybook/base/reason.h"
-#include "daybook/runtime/forwarding_partition.h"
-#include "daybook/runtime/standing_partition.h"
+#include "daybook/runtime/internal/forwarding_partition.h"
+#include "daybook/runtime/internal/standing_partition.h"
 #include "daybook/store/memory/memory_event_store.h"
 
 namespace daybook::subscriptions::internal {

@@ -13,8 +13,8 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/app/history.h"
+#include "daybook/runtime/internal/standing_partition.h"
 #include "daybook/runtime/partition.h"
-#include "daybook/runtime/standing_partition.h"
 #include "daybook/store/internal/history_file.h"
 
 namespace daybook::app::internal {

@@ -5,7 +5,7 @@
 #include "daybook/app/internal/startup/model_lineage.h"
 #include "daybook/app/internal/upgrade/tag_check.h"
 #include "daybook/base/status.h"
-#include "daybook/runtime/stored_tags.h"
+#include "daybook/runtime/internal/stored_tags.h"
 #include "daybook/store/internal/movable_log.h"
 
 namespace daybook::app::internal {

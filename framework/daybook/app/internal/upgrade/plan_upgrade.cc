@@ -21,7 +21,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/rebuilds.h"
-#include "daybook/runtime/standing_partition.h"
+#include "daybook/runtime/internal/standing_partition.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/store/rocks/internal/log_rewrite.h"

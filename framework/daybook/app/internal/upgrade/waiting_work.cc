@@ -23,7 +23,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/codec/schema_compatibility.h"
 #include "daybook/process/internal/runner/runner_access.h"
-#include "daybook/runtime/noted_processes.h"
+#include "daybook/runtime/internal/noted_processes.h"
 #include "daybook/store/internal/movable_log.h"
 #include "google/protobuf/descriptor.pb.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "daybook/base/log.h"
-#include "daybook/runtime/last_recorded_at.h"
+#include "daybook/runtime/internal/last_recorded_at.h"
 
 namespace daybook::process::internal {
 

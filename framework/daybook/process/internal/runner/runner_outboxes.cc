@@ -15,8 +15,8 @@
 #include "daybook/bus/command_record.h"
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/process/internal/runner/runner_impl.h"
+#include "daybook/runtime/internal/noted_processes.h"
 #include "daybook/runtime/internal/outbox_cursors.h"
-#include "daybook/runtime/noted_processes.h"
 
 namespace daybook::process {
 namespace {

@@ -23,7 +23,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/topic_event_source.h"
 #include "daybook/observe/lag_watch.h"
-#include "daybook/runtime/partition_set.h"
+#include "daybook/runtime/internal/partition_set.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/topics/internal/publish/stage_status.h"

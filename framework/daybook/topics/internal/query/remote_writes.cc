@@ -14,9 +14,9 @@
 #include "daybook/base/status.h"
 #include "daybook/forwarding/command_links.h"
 #include "daybook/forwarding/remote_copy.h"
-#include "daybook/runtime/partition_set.h"
-#include "daybook/runtime/remote_partition.h"
-#include "daybook/runtime/standing_partition.h"
+#include "daybook/runtime/internal/partition_set.h"
+#include "daybook/runtime/internal/remote_partition.h"
+#include "daybook/runtime/internal/standing_partition.h"
 
 namespace daybook::topics::internal {
 namespace {

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_COMMAND_SOURCE_H_
-#define DAYBOOK_RUNTIME_COMMAND_SOURCE_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_COMMAND_SOURCE_H_
+#define DAYBOOK_RUNTIME_INTERNAL_COMMAND_SOURCE_H_
 
 namespace google::protobuf {
 class Descriptor;
@@ -16,4 +16,4 @@ const google::protobuf::FieldDescriptor* SourceFieldOf(const google::protobuf::D
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_COMMAND_SOURCE_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_COMMAND_SOURCE_H_

@@ -1,4 +1,4 @@
-#include "daybook/runtime/moving_partition.h"
+#include "daybook/runtime/internal/moving_partition.h"
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"

@@ -1,4 +1,4 @@
-#include "daybook/runtime/placement.h"
+#include "daybook/runtime/internal/placement.h"
 
 #include <cstdint>
 #include <optional>

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_COMMIT_POINT_H_
-#define DAYBOOK_RUNTIME_COMMIT_POINT_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_COMMIT_POINT_H_
+#define DAYBOOK_RUNTIME_INTERNAL_COMMIT_POINT_H_
 
 #include <vector>
 
@@ -39,4 +39,4 @@ class CommitPoint {
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_COMMIT_POINT_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_COMMIT_POINT_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_NOTED_PROCESSES_H_
-#define DAYBOOK_RUNTIME_NOTED_PROCESSES_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_NOTED_PROCESSES_H_
+#define DAYBOOK_RUNTIME_INTERNAL_NOTED_PROCESSES_H_
 
 #include <string>
 #include <vector>
@@ -19,4 +19,4 @@ void NoteProcesses(const std::vector<std::string>& categories, Partition& partit
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_NOTED_PROCESSES_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_NOTED_PROCESSES_H_

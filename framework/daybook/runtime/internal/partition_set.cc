@@ -1,4 +1,4 @@
-#include "daybook/runtime/partition_set.h"
+#include "daybook/runtime/internal/partition_set.h"
 
 #include <cstdint>
 #include <thread>

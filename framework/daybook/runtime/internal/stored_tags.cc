@@ -1,4 +1,4 @@
-#include "daybook/runtime/stored_tags.h"
+#include "daybook/runtime/internal/stored_tags.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,4 +1,4 @@
-#include "daybook/runtime/command_carrier.h"
+#include "daybook/runtime/internal/command_carrier.h"
 
 #include <utility>
 

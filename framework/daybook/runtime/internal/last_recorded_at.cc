@@ -1,4 +1,4 @@
-#include "daybook/runtime/last_recorded_at.h"
+#include "daybook/runtime/internal/last_recorded_at.h"
 
 #include <memory>
 

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_FORWARDING_PARTITION_H_
-#define DAYBOOK_RUNTIME_FORWARDING_PARTITION_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_FORWARDING_PARTITION_H_
+#define DAYBOOK_RUNTIME_INTERNAL_FORWARDING_PARTITION_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -20,7 +20,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/core/uuid.h"
-#include "daybook/runtime/command_carrier.h"
+#include "daybook/runtime/internal/command_carrier.h"
 #include "daybook/runtime/partition.h"
 
 namespace daybook::runtime {
@@ -158,4 +158,4 @@ class ForwardingPartition final : public Partition {
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_FORWARDING_PARTITION_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_FORWARDING_PARTITION_H_

@@ -1,4 +1,4 @@
-#include "daybook/runtime/remote_partition.h"
+#include "daybook/runtime/internal/remote_partition.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -16,10 +16,10 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
-#include "daybook/runtime/forwarding_partition.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/runtime/internal/answer.h"
-#include "daybook/runtime/moving_partition.h"
+#include "daybook/runtime/internal/forwarding_partition.h"
+#include "daybook/runtime/internal/moving_partition.h"
 
 namespace daybook::runtime {
 namespace {

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_MOVING_PARTITION_H_
-#define DAYBOOK_RUNTIME_MOVING_PARTITION_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_MOVING_PARTITION_H_
+#define DAYBOOK_RUNTIME_INTERNAL_MOVING_PARTITION_H_
 
 #include <cstdint>
 #include <memory>
@@ -12,8 +12,8 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/runtime/internal/standing_partition.h"
 #include "daybook/runtime/partition.h"
-#include "daybook/runtime/standing_partition.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::runtime {
@@ -63,4 +63,4 @@ class MovingPartition final : public Partition {
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_MOVING_PARTITION_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_MOVING_PARTITION_H_

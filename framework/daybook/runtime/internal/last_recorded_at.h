@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_LAST_RECORDED_AT_H_
-#define DAYBOOK_RUNTIME_LAST_RECORDED_AT_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_LAST_RECORDED_AT_H_
+#define DAYBOOK_RUNTIME_INTERNAL_LAST_RECORDED_AT_H_
 
 #include "absl/status/statusor.h"
 #include "daybook/core/timestamp.h"
@@ -14,4 +14,4 @@ absl::StatusOr<Timestamp> LastRecordedAt(store::EventStore& log);
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_LAST_RECORDED_AT_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_LAST_RECORDED_AT_H_

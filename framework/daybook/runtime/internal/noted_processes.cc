@@ -1,4 +1,4 @@
-#include "daybook/runtime/noted_processes.h"
+#include "daybook/runtime/internal/noted_processes.h"
 
 #include <cstdint>
 #include <memory>
@@ -11,7 +11,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/command.h"
-#include "daybook/runtime/input_progress.h"
+#include "daybook/runtime/internal/input_progress.h"
 
 namespace daybook::runtime {
 namespace {

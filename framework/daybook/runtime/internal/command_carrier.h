@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_COMMAND_CARRIER_H_
-#define DAYBOOK_RUNTIME_COMMAND_CARRIER_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_COMMAND_CARRIER_H_
+#define DAYBOOK_RUNTIME_INTERNAL_COMMAND_CARRIER_H_
 
 #include <string>
 #include <string_view>
@@ -39,4 +39,4 @@ absl::StatusOr<CommandOutcome> ParseOutcome(CommandId id, PartitionId partition,
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_COMMAND_CARRIER_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_COMMAND_CARRIER_H_

@@ -1,4 +1,4 @@
-#include "daybook/runtime/forwarding_partition.h"
+#include "daybook/runtime/internal/forwarding_partition.h"
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_REMOTE_PARTITION_H_
-#define DAYBOOK_RUNTIME_REMOTE_PARTITION_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_REMOTE_PARTITION_H_
+#define DAYBOOK_RUNTIME_INTERNAL_REMOTE_PARTITION_H_
 
 #include <functional>
 #include <memory>
@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "daybook/runtime/command_carrier.h"
+#include "daybook/runtime/internal/command_carrier.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 
@@ -40,4 +40,4 @@ std::unique_ptr<Partition> NewRemotePartition(const PartitionOptions& options, R
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_REMOTE_PARTITION_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_REMOTE_PARTITION_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_STANDING_PARTITION_H_
-#define DAYBOOK_RUNTIME_STANDING_PARTITION_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_STANDING_PARTITION_H_
+#define DAYBOOK_RUNTIME_INTERNAL_STANDING_PARTITION_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -102,4 +102,4 @@ class StandingPartition final : public Partition {
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_STANDING_PARTITION_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_STANDING_PARTITION_H_

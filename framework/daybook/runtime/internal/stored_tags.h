@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_STORED_TAGS_H_
-#define DAYBOOK_RUNTIME_STORED_TAGS_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_STORED_TAGS_H_
+#define DAYBOOK_RUNTIME_INTERNAL_STORED_TAGS_H_
 
 #include <algorithm>
 #include <cstdint>
@@ -15,8 +15,8 @@
 #include "daybook/base/status.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/core/aggregate.h"
-#include "daybook/runtime/commit_point.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
+#include "daybook/runtime/internal/commit_point.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::runtime {
@@ -89,4 +89,4 @@ std::function<absl::Status(store::EventStore&, CommitPoint&, WriterEpoch)> TagAt
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_STORED_TAGS_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_STORED_TAGS_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_PLACEMENT_H_
-#define DAYBOOK_RUNTIME_PLACEMENT_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_PLACEMENT_H_
+#define DAYBOOK_RUNTIME_INTERNAL_PLACEMENT_H_
 
 #include <cstddef>
 #include <string>
@@ -29,4 +29,4 @@ absl::StatusOr<PartitionId> PartitionOf(const StreamId& stream, const Placement&
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_PLACEMENT_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_PLACEMENT_H_

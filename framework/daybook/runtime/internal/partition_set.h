@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_PARTITION_SET_H_
-#define DAYBOOK_RUNTIME_PARTITION_SET_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_PARTITION_SET_H_
+#define DAYBOOK_RUNTIME_INTERNAL_PARTITION_SET_H_
 
 #include <cstddef>
 #include <map>
@@ -87,4 +87,4 @@ class PartitionSet final : public Partition {
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_PARTITION_SET_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_PARTITION_SET_H_

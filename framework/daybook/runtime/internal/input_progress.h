@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_INPUT_PROGRESS_H_
-#define DAYBOOK_RUNTIME_INPUT_PROGRESS_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_INPUT_PROGRESS_H_
+#define DAYBOOK_RUNTIME_INTERNAL_INPUT_PROGRESS_H_
 
 #include <cstdint>
 #include <memory>
@@ -40,4 +40,4 @@ struct CommandInput {
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_INPUT_PROGRESS_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_INPUT_PROGRESS_H_

@@ -1,4 +1,4 @@
-#include "daybook/runtime/command_source.h"
+#include "daybook/runtime/internal/command_source.h"
 
 #include <google/protobuf/descriptor.h>
 

@@ -24,8 +24,8 @@
 #include "daybook/core/aggregate.h"
 #include "daybook/core/internal/log_place.h"
 #include "daybook/process/process_runner.h"
+#include "daybook/projection/internal/shown.h"
 #include "daybook/projection/projector.h"
-#include "daybook/projection/shown.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
@@ -69,7 +69,7 @@ struct EngineOptions {
   // Set if several instances share the log. `partitions` is then ignored, and the data directory holds a replica.
   std::shared_ptr<SharedLog> shared_log;
   absl::Duration outcome_retention = absl::Hours(168);
-  projection::ShownHandler on_shown;  // see projection/shown.h; may be empty
+  projection::ShownHandler on_shown;  // see projection/internal/shown.h; may be empty
   const Clock* clock = &Clock::System();
   UuidSource* ids = &UuidSource::System();
   // Limits for the queue, batches and cache. The fields above override its retention, clock and ids. Several partitions

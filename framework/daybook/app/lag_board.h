@@ -15,7 +15,7 @@
 #include "absl/time/time.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/observe/metrics.h"
-#include "daybook/projection/shown.h"
+#include "daybook/projection/internal/shown.h"
 
 namespace daybook::app {
 

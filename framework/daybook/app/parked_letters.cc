@@ -13,7 +13,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/bus/dead_letter_mark.h"
 #include "daybook/projection/internal/external_model.h"
-#include "daybook/projection/parked_messages.h"
+#include "daybook/projection/internal/parked_messages.h"
 
 namespace daybook::app {
 

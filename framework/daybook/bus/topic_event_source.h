@@ -23,7 +23,7 @@
 #include "daybook/bus/bus.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/uuid.h"
-#include "daybook/projection/event_source.h"
+#include "daybook/projection/internal/event_source.h"
 
 namespace daybook::bus {
 

@@ -1,6 +1,6 @@
 daybook_module(projection
-  HEADERS event_source.h folding.h follower.h model_origin.h parked.h parked_messages.h projector.h read_model.h
-          shown.h states.h internal/fold_table.h internal/large_values.h internal/pieces.h internal/staged_writer.h
+  HEADERS internal/event_source.h folding.h internal/follower.h internal/model_origin.h internal/parked.h internal/parked_messages.h projector.h read_model.h
+          internal/shown.h states.h internal/fold_table.h internal/large_values.h internal/pieces.h internal/staged_writer.h
           internal/keys.h internal/typed_body.h
   SOURCES internal/checkpoint.cc internal/fold_table.cc internal/large_values.cc internal/model_marks.cc
           internal/index_writer.cc internal/parked_events.cc internal/row_index.cc internal/term_merge.cc
@@ -8,7 +8,7 @@ daybook_module(projection
           internal/model_tables.cc internal/rebuilds.cc internal/spare_build.cc internal/stored_state.cc
           internal/pieces.cc internal/progress_board.cc internal/staged_writer.cc internal/versions.cc
           internal/worker.cc internal/worker_parked.cc
-          internal/partial_rows.cc internal/worker_partial.cc event_source.cc model_origin.cc projector.cc
+          internal/partial_rows.cc internal/worker_partial.cc internal/event_source.cc internal/model_origin.cc projector.cc
           projector_external.cc projector_versions.cc read_model.cc
   PUBLIC daybook::codec daybook::store absl::any_invocable
   PRIVATE absl::synchronization)

@@ -15,7 +15,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/query.h"
-#include "daybook/projection/model_origin.h"
+#include "daybook/projection/internal/model_origin.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/store/rocks/internal/rocks_checkpoint.h"
 #include "daybook/store/rocks/rocks_event_reader.h"

@@ -207,7 +207,7 @@ RELEASED_INTERNAL_MEMBERS = {
     "daybook/postgres/database.h": ["Declare"],
     "daybook/process/process_runner.h": ["AddOutbox"],
     "daybook/process/saga.h": ["SagaDefinition"],
-    "daybook/projection/follower.h": ["RowScopes", "scopes"],
+    "daybook/projection/internal/follower.h": ["RowScopes", "scopes"],
     "daybook/projection/projector.h": ["Index", "AddExternal", "External"],
     "daybook/runtime/partition.h": ["StreamCheck", "check_load", "check_create", "check_values", "check_rights"],
     "daybook/store/internal/movable_log.h": ["MovableLog"],

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
 #include "daybook/http/testing/client.h"
-#include "daybook/projection/event_source.h"
+#include "daybook/projection/internal/event_source.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"

@@ -20,7 +20,7 @@
 #include "daybook/core/strong.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/core/uuid.h"
-#include "daybook/projection/event_source.h"
+#include "daybook/projection/internal/event_source.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::bus::internal {

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/core/strong.h"
-#include "daybook/projection/event_source.h"
+#include "daybook/projection/internal/event_source.h"
 
 namespace daybook::projection::internal {
 

@@ -17,9 +17,9 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/core/internal/log_place.h"
+#include "daybook/projection/internal/parked.h"
+#include "daybook/projection/internal/parked_messages.h"
 #include "daybook/projection/internal/refold.h"
-#include "daybook/projection/parked.h"
-#include "daybook/projection/parked_messages.h"
 #include "daybook/projection/projector.h"
 #include "daybook/store/event_store.h"
 

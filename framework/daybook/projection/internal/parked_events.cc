@@ -12,7 +12,7 @@
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/internal/keys.h"
 #include "daybook/projection/internal/packed_position.h"
-#include "daybook/projection/parked_messages.h"
+#include "daybook/projection/internal/parked_messages.h"
 
 namespace daybook::projection::internal {
 

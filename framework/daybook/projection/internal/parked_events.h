@@ -21,8 +21,8 @@
 #include "daybook/base/strings.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/timestamp.h"
+#include "daybook/projection/internal/parked.h"
 #include "daybook/projection/internal/staged_writer.h"
-#include "daybook/projection/parked.h"
 #include "daybook/store/event_store.h"
 #include "daybook/store/key_value.h"
 

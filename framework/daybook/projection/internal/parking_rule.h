@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "daybook/projection/parked.h"
+#include "daybook/projection/internal/parked.h"
 
 // What an operator's request does with a key's parked commands, in every kind of read model.
 // Thread safety: value types and a pure function.

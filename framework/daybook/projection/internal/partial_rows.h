@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "absl/synchronization/mutex.h"
-#include "daybook/projection/follower.h"
+#include "daybook/projection/internal/follower.h"
 #include "daybook/projection/internal/staged_writer.h"
 #include "daybook/store/internal/movable_log.h"
 

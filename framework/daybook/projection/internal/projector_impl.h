@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
-#include "daybook/projection/event_source.h"
+#include "daybook/projection/internal/event_source.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/internal/progress_board.h"
 #include "daybook/projection/internal/rebuilds.h"

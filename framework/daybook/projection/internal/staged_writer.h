@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/projection.h"
-#include "daybook/projection/follower.h"
+#include "daybook/projection/internal/follower.h"
 #include "daybook/projection/internal/large_values.h"
 #include "daybook/store/key_value.h"
 

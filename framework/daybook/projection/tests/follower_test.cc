@@ -1,5 +1,5 @@
 // Read models whose rows somebody sees before they are stored.
-#include "daybook/projection/follower.h"
+#include "daybook/projection/internal/follower.h"
 
 #include <gtest/gtest.h>
 

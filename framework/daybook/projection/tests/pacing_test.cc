@@ -9,7 +9,7 @@
 
 #include "absl/time/time.h"
 #include "daybook/core/internal/log_place.h"
-#include "daybook/projection/follower.h"
+#include "daybook/projection/internal/follower.h"
 #include "daybook/projection/projector.h"
 #include "daybook/projection/tests/account_log.h"
 #include "daybook/projection/tests/failing_key_value.h"

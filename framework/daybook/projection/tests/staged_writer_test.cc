@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "daybook/core/internal/log_place.h"
-#include "daybook/projection/follower.h"
+#include "daybook/projection/internal/follower.h"
 #include "daybook/projection/tests/account_log.h"
 #include "daybook/store/key_value.h"
 #include "daybook/store/memory/memory_key_value.h"

@@ -15,7 +15,7 @@
 #include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/runner/todo_scopes.h"
 #include "daybook/process/internal/todo.h"
-#include "daybook/projection/follower.h"
+#include "daybook/projection/internal/follower.h"
 
 namespace daybook::process::internal {
 

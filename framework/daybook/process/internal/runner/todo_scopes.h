@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/synchronization/mutex.h"
-#include "daybook/projection/follower.h"
+#include "daybook/projection/internal/follower.h"
 #include "daybook/runtime/partition.h"
 
 namespace daybook::process::internal {

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "daybook/projection/event_source.h"
+#include "daybook/projection/internal/event_source.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 
 namespace daybook::topics::internal {

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_PROJECTION_EVENT_SOURCE_H_
-#define DAYBOOK_PROJECTION_EVENT_SOURCE_H_
+#ifndef DAYBOOK_PROJECTION_INTERNAL_EVENT_SOURCE_H_
+#define DAYBOOK_PROJECTION_INTERNAL_EVENT_SOURCE_H_
 
 #include <array>
 #include <cstddef>
@@ -96,4 +96,4 @@ class StoreEventSource : public EventSource {
 
 }  // namespace daybook::projection
 
-#endif  // DAYBOOK_PROJECTION_EVENT_SOURCE_H_
+#endif  // DAYBOOK_PROJECTION_INTERNAL_EVENT_SOURCE_H_

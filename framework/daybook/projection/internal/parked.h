@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_PROJECTION_PARKED_H_
-#define DAYBOOK_PROJECTION_PARKED_H_
+#ifndef DAYBOOK_PROJECTION_INTERNAL_PARKED_H_
+#define DAYBOOK_PROJECTION_INTERNAL_PARKED_H_
 
 #include <cstdint>
 #include <optional>
@@ -49,4 +49,4 @@ using UnparkedHandler = absl::AnyInvocable<void(absl::StatusOr<Unparked>)>;
 
 }  // namespace daybook::projection
 
-#endif  // DAYBOOK_PROJECTION_PARKED_H_
+#endif  // DAYBOOK_PROJECTION_INTERNAL_PARKED_H_

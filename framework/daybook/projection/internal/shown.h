@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_PROJECTION_SHOWN_H_
-#define DAYBOOK_PROJECTION_SHOWN_H_
+#ifndef DAYBOOK_PROJECTION_INTERNAL_SHOWN_H_
+#define DAYBOOK_PROJECTION_INTERNAL_SHOWN_H_
 
 #include <functional>
 #include <string_view>
@@ -7,7 +7,7 @@
 #include "daybook/core/recorded.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/timestamp.h"
-#include "daybook/projection/event_source.h"
+#include "daybook/projection/internal/event_source.h"
 
 namespace daybook::projection {
 
@@ -26,4 +26,4 @@ using ShownHandler = std::function<void(const Shown&)>;
 
 }  // namespace daybook::projection
 
-#endif  // DAYBOOK_PROJECTION_SHOWN_H_
+#endif  // DAYBOOK_PROJECTION_INTERNAL_SHOWN_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_PROJECTION_MODEL_ORIGIN_H_
-#define DAYBOOK_PROJECTION_MODEL_ORIGIN_H_
+#ifndef DAYBOOK_PROJECTION_INTERNAL_MODEL_ORIGIN_H_
+#define DAYBOOK_PROJECTION_INTERNAL_MODEL_ORIGIN_H_
 
 #include "absl/status/statusor.h"
 #include "daybook/projection/read_model.h"
@@ -14,4 +14,4 @@ absl::StatusOr<bool> IsBuiltFromOwnLog(const ReadModel& model);
 
 }  // namespace daybook::projection
 
-#endif  // DAYBOOK_PROJECTION_MODEL_ORIGIN_H_
+#endif  // DAYBOOK_PROJECTION_INTERNAL_MODEL_ORIGIN_H_

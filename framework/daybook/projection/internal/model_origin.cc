@@ -1,4 +1,4 @@
-#include "daybook/projection/model_origin.h"
+#include "daybook/projection/internal/model_origin.h"
 
 #include <optional>
 #include <string>

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_PROJECTION_FOLLOWER_H_
-#define DAYBOOK_PROJECTION_FOLLOWER_H_
+#ifndef DAYBOOK_PROJECTION_INTERNAL_FOLLOWER_H_
+#define DAYBOOK_PROJECTION_INTERNAL_FOLLOWER_H_
 
 #include <cstdint>
 #include <string>
@@ -70,4 +70,4 @@ class RowFollower {
 
 }  // namespace daybook::projection
 
-#endif  // DAYBOOK_PROJECTION_FOLLOWER_H_
+#endif  // DAYBOOK_PROJECTION_INTERNAL_FOLLOWER_H_

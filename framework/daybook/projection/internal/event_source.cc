@@ -1,4 +1,4 @@
-#include "daybook/projection/event_source.h"
+#include "daybook/projection/internal/event_source.h"
 
 #include <utility>
 

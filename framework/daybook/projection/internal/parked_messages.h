@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_PROJECTION_PARKED_MESSAGES_H_
-#define DAYBOOK_PROJECTION_PARKED_MESSAGES_H_
+#ifndef DAYBOOK_PROJECTION_INTERNAL_PARKED_MESSAGES_H_
+#define DAYBOOK_PROJECTION_INTERNAL_PARKED_MESSAGES_H_
 
 #include <string>
 #include <string_view>
@@ -23,4 +23,4 @@ absl::StatusOr<std::vector<ParkedMessage>> OldestParked(const ReadModel& model, 
 
 }  // namespace daybook::projection
 
-#endif  // DAYBOOK_PROJECTION_PARKED_MESSAGES_H_
+#endif  // DAYBOOK_PROJECTION_INTERNAL_PARKED_MESSAGES_H_

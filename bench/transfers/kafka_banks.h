@@ -11,7 +11,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "transfers/tests/banks.h"
 #include "transfers/tests/bodies.h"
 #include "transfers/tests/plan.h"

@@ -3,7 +3,7 @@
 
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 
 namespace archive {
 

@@ -23,7 +23,7 @@
 #include "daybook/auth/oidc.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter_box.h"
+#include "daybook/bus/internal/dead_letter_box.h"
 #include "daybook/capture/capture.h"
 #include "daybook/erasure/sweep.h"
 #include "daybook/subscriptions/serve.h"

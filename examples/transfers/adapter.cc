@@ -14,7 +14,7 @@
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/command_record.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/http/server.h"
 #include "daybook/topics/kafka.h"

@@ -3,8 +3,8 @@
 #include <string_view>
 #include <vector>
 
-#include "daybook/bus/command_record.h"
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/command_record.h"
+#include "daybook/bus/internal/event_record.h"
 #include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/codec/internal/envelope.h"
 #include "tests/fuzz/input.h"

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "daybook/app/host.h"
-#include "daybook/bus/dead_letter_box.h"
+#include "daybook/bus/internal/dead_letter_box.h"
 
 namespace daybook::app {
 

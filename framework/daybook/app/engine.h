@@ -20,7 +20,7 @@
 #include "daybook/app/shared_log.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/uuid_source.h"
-#include "daybook/bus/command_router.h"
+#include "daybook/bus/internal/command_router.h"
 #include "daybook/core/aggregate.h"
 #include "daybook/core/internal/log_place.h"
 #include "daybook/process/process_runner.h"

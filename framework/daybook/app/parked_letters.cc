@@ -11,7 +11,7 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/dead_letter_mark.h"
+#include "daybook/bus/internal/dead_letter_mark.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/internal/parked_messages.h"
 

@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/bus/dead_letter_box.h"
+#include "daybook/bus/internal/dead_letter_box.h"
 #include "daybook/projection/projector.h"
 
 namespace daybook::app {

@@ -46,7 +46,7 @@ struct Database {
   // The command topic for each stream category, used with --gateway_only.
   std::map<std::string, std::string, std::less<>> command_topics;
   // For data that other systems also write. It is called once for each instance that starts sending commands. The
-  // function that it returns names each command's system of record (bus/source_owner.h), or "" if unknown. May be
+  // function that it returns names each command's system of record (bus/internal/source_owner.h), or "" if unknown. May be
   // empty.
   std::function<OwnerOf()> owners;
   // Set it if each row is an aggregate, and the commands must reproduce the tables exactly. Rows then do not wait for

@@ -23,8 +23,8 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/dead_letter.h"
-#include "daybook/bus/dead_letter_mark.h"
+#include "daybook/bus/internal/dead_letter.h"
+#include "daybook/bus/internal/dead_letter_mark.h"
 
 namespace daybook::capture {
 

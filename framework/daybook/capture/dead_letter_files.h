@@ -11,8 +11,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/bus/dead_letter_box.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/dead_letter_box.h"
+#include "daybook/bus/internal/record.h"
 
 namespace daybook::capture {
 

@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/command_record.h"
 #include "daybook/capture/output_records.h"
 
 namespace daybook::capture {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "daybook/bus/command_router.h"
+#include "daybook/bus/internal/command_router.h"
 #include "daybook/capture/database.h"
 #include "daybook/capture/transaction_traces.h"
 #include "daybook/cdc/command_sink.h"

@@ -14,7 +14,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/dead_letter.h"
 #include "daybook/capture/dead_letter_files.h"
 #include "daybook/capture/executor_sink.h"
 #include "daybook/capture/instance_gateway.h"

@@ -10,7 +10,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/base/clock.h"
-#include "daybook/bus/dead_letter_box.h"
+#include "daybook/bus/internal/dead_letter_box.h"
 #include "daybook/capture/instance_gateway.h"
 #include "daybook/store/key_value.h"
 #include "daybook/store/rocks/internal/rocks_checkpoint.h"

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter_topics.h"
+#include "daybook/bus/internal/dead_letter_topics.h"
 #include "daybook/capture/dead_letter_files.h"
 #include "daybook/capture/replay.h"
 

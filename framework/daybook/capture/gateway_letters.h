@@ -6,8 +6,8 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/app/host.h"
-#include "daybook/bus/bus.h"
-#include "daybook/bus/dead_letter_box.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/bus/internal/dead_letter_box.h"
 #include "daybook/capture/database.h"
 
 namespace daybook::capture {

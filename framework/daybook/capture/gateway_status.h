@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "daybook/app/data_directory.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/capture/live_gateway.h"
 #include "daybook/cdc/gateway.h"
 #include "daybook/observe/metrics.h"

@@ -13,7 +13,7 @@
 #include "daybook/app/local_only.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/dead_letter.h"
 #include "daybook/capture/first_snapshot.h"
 #include "daybook/capture/gateway_letters.h"
 #include "daybook/capture/gateway_status.h"

@@ -3,7 +3,7 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/app/long_reads.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/capture/live_gateway.h"
 #include "daybook/http/router.h"
 

@@ -9,8 +9,8 @@
 #include "daybook/base/internal/hex.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/dead_letter.h"
-#include "daybook/bus/source_owner.h"
+#include "daybook/bus/internal/dead_letter.h"
+#include "daybook/bus/internal/source_owner.h"
 #include "daybook/capture/database.h"
 
 namespace daybook::capture {

@@ -6,15 +6,15 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "daybook/bus/command_record.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/command_record.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/capture/database.h"
 #include "daybook/cdc/command_sink.h"
 #include "daybook/cdc/gateway.h"
 
 namespace daybook::capture {
 
-// What the gateway writes to topics, and reads back. A command is a bus/command_record.h with four extensions more:
+// What the gateway writes to topics, and reads back. A command is a bus/internal/command_record.h with four extensions more:
 // bosinstance (after the database's name), gatewaywriter (Gateway::writer), gatewayaggregate (Command::aggregate, in
 // hexadecimal digits) and gatewayemission. A dead letter is the record as it was read, under the header names of Kafka
 // Connect. docs/internals/formats/gateway.md has every header.

@@ -3,8 +3,8 @@
 #include <string>
 
 #include "daybook/base/status.h"
-#include "daybook/bus/kept_topic.h"
-#include "daybook/bus/send_and_wait.h"
+#include "daybook/bus/internal/kept_topic.h"
+#include "daybook/bus/internal/send_and_wait.h"
 
 namespace daybook::capture {
 

@@ -20,8 +20,8 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/base/internal/rising_clock.h"
-#include "daybook/bus/bus.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/cluster/journal_record.h"
 #include "daybook/cluster/journal_rules.h"
 #include "daybook/core/strong.h"
@@ -71,7 +71,7 @@ struct FollowerStats {
 //      stored in the same write, so a restart continues exactly there.
 //   2. What it cannot read or apply stops it, and each later call returns that error. It skips nothing.
 //   3. It stops if the journal is not the one that it has read: the topic was recreated, or its brokers have lost
-//      records. It checks this when it opens, and whenever the bus does (bus/consumer.h).
+//      records. It checks this when it opens, and whenever the bus does (bus/internal/consumer.h).
 //   4. Its state can be read while a batch is being stored, so a hanging disk does not block the health checks.
 class Follower {
  public:

@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "daybook/bus/membership.h"
+#include "daybook/bus/internal/membership.h"
 #include "daybook/cluster/follower.h"
 #include "daybook/cluster/journal_rules.h"
 #include "daybook/core/strong.h"

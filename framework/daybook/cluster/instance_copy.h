@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "daybook/base/internal/peer_secret.h"
 #include "daybook/base/internal/tls.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 
 namespace daybook::cluster {
 

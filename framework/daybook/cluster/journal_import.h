@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/core/strong.h"
 #include "daybook/store/event_store.h"

@@ -11,9 +11,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/bus/bus.h"
-#include "daybook/bus/consumer.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/bus/internal/consumer.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/cluster/journal_record.h"
 #include "daybook/cluster/journal_rules.h"
 

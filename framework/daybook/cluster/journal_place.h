@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "daybook/bus/consumer.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/consumer.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/cluster/journal_rules.h"
 #include "daybook/store/event_store.h"
 

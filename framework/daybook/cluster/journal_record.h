@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "absl/status/statusor.h"
-#include "daybook/bus/membership.h"
+#include "daybook/bus/internal/membership.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/uuid.h"
 

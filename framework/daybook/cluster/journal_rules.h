@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "daybook/bus/membership.h"
+#include "daybook/bus/internal/membership.h"
 #include "daybook/cluster/journal_record.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/uuid.h"

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "daybook/bus/admin.h"
+#include "daybook/bus/internal/admin.h"
 
 namespace daybook::cluster {
 

@@ -13,8 +13,8 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/bus/bus.h"
-#include "daybook/bus/membership.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/bus/internal/membership.h"
 #include "daybook/cluster/hosted_partition.h"
 #include "daybook/cluster/replica.h"
 

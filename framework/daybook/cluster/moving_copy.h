@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/cluster/hosted_partition.h"
 #include "daybook/cluster/moving_store.h"
 #include "daybook/cluster/owner_watch.h"

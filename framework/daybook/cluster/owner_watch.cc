@@ -7,7 +7,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/record.h"
 
 namespace daybook::cluster {
 namespace {

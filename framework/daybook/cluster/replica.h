@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/cluster/follower.h"
 #include "daybook/cluster/hosted_partition.h"
 #include "daybook/cluster/journal_commit_point.h"

@@ -12,7 +12,7 @@
 #include "daybook/base/internal/peer_secret.h"
 #include "daybook/base/internal/rising_clock.h"
 #include "daybook/base/internal/tls.h"
-#include "daybook/bus/command_router.h"
+#include "daybook/bus/internal/command_router.h"
 #include "daybook/core/strong.h"
 #include "daybook/forwarding/copy_state.h"
 #include "daybook/forwarding/folder_copy.h"

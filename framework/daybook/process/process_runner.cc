@@ -14,7 +14,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/command_record.h"
 #include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/refusals.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/testing/forwarding_bus.h"
 
 namespace daybook::testing {

@@ -1,7 +1,7 @@
 #ifndef DAYBOOK_TOPICS_BUS_FIGURES_H_
 #define DAYBOOK_TOPICS_BUS_FIGURES_H_
 
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/observe/metrics.h"
 
 namespace daybook::topics {

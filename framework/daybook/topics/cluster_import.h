@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "daybook/app/app.h"
 #include "daybook/app/settings.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 
 namespace daybook::topics {
 

@@ -8,8 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/app/extension.h"
-#include "daybook/bus/command_record.h"
-#include "daybook/bus/event_publisher.h"
+#include "daybook/bus/internal/command_record.h"
+#include "daybook/bus/internal/event_publisher.h"
 
 namespace daybook::topics {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "daybook/app/extension.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/subscriptions/listen.h"
 
 namespace daybook::topics {

@@ -25,7 +25,7 @@
 #include "beneficiary/processes/topics.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/uuid_source.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/capture/live_gateway.h"
 #include "daybook/capture/output_records.h"
 #include "daybook/http/problem.h"

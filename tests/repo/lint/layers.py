@@ -193,7 +193,7 @@ RELEASED_INTERNAL_MEMBERS = {
     "daybook/app/host.h": ["status", "stores", "dead_letters", "copies", "ShowLogAs", "BeforeServingPages", "probes"],
     "daybook/app/pipeline.h": ["Submit", "ExecuteWith", "CheckCaughtUp", "GuardOf"],
     "daybook/app/settings.h": ["roles"],
-    "daybook/bus/event_publisher.h": ["StartAs"],
+    "daybook/bus/internal/event_publisher.h": ["StartAs"],
     "daybook/cluster/instance.h": ["respond", "RequestPause", "WatchTodoLists", "NameLog", "Ask"],
     "daybook/cluster/moving_store.h": [
         "Peers", "Connect", "AskPeerForAll", "HasArrivedAtPeer", "FindIndex", "is_being_replayed",

@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/cluster/follower.h"
 #include "daybook/cluster/journal_commit_point.h"
 #include "daybook/core/uuid.h"

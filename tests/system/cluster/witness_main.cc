@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/cluster/journal_batch.h"
 #include "daybook/cluster/journal_record.h"

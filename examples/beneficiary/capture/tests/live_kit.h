@@ -11,8 +11,8 @@
 
 #include "absl/time/time.h"
 #include "beneficiary/capture/tests/fixtures.h"
-#include "daybook/bus/bus.h"
-#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/bus/internal/command_record.h"
 #include "daybook/capture/live_gateway.h"
 #include "daybook/store/key_value.h"
 #include "daybook/store/tests/passing_key_value.h"

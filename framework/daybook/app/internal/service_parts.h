@@ -20,7 +20,7 @@
 #include "daybook/app/admission.h"
 #include "daybook/app/internal/event_parts.h"
 #include "daybook/app/internal/query_part.h"
-#include "daybook/bus/command_router.h"
+#include "daybook/bus/internal/command_router.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/codec/internal/row_writer.h"
 #include "daybook/codec/upcasters.h"

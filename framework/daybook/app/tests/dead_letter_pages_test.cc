@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/host.h"
-#include "daybook/bus/dead_letter.h"
-#include "daybook/bus/dead_letter_topics.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/internal/dead_letter.h"
+#include "daybook/bus/internal/dead_letter_topics.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/eventually.h"
 

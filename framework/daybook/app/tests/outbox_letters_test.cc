@@ -12,7 +12,7 @@
 
 #include "daybook/app/host.h"
 #include "daybook/app/tests/outbox_fixture.h"
-#include "daybook/bus/dead_letter_box.h"
+#include "daybook/bus/internal/dead_letter_box.h"
 
 namespace recipes_test {
 namespace {

@@ -25,7 +25,7 @@
 #include "daybook/app/state_page.h"
 #include "daybook/app/verify.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/state_fold.h"
+#include "daybook/bus/internal/state_fold.h"
 #include "daybook/codec/internal/stored_schemas.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/process/saga.h"

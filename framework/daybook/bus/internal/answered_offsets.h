@@ -11,7 +11,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/bus/consumer.h"
+#include "daybook/bus/internal/consumer.h"
 #include "daybook/runtime/internal/leader_input.h"
 #include "daybook/store/event_store.h"
 

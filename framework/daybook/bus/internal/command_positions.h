@@ -13,9 +13,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/bus/command_consumer.h"
-#include "daybook/bus/consumer.h"
 #include "daybook/bus/internal/answered_offsets.h"
+#include "daybook/bus/internal/command_consumer.h"
+#include "daybook/bus/internal/consumer.h"
 #include "daybook/runtime/partition.h"
 
 namespace daybook::bus::internal {

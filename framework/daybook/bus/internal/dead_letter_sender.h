@@ -16,8 +16,8 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/backoff.h"
 #include "daybook/base/internal/wait.h"
-#include "daybook/bus/bus.h"
-#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/bus/internal/dead_letter.h"
 
 namespace daybook::bus::internal {
 

@@ -1,8 +1,8 @@
 #include "daybook/bus/internal/decided_commands.h"
 
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter.h"
 #include "daybook/bus/internal/answered_offsets.h"
+#include "daybook/bus/internal/dead_letter.h"
 #include "daybook/cloudevents/internal/headers.h"
 #include "daybook/codec/internal/envelope.h"
 

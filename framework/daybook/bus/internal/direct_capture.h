@@ -6,8 +6,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/bus/command_record.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/command_record.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"

@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/event_record.h"
 #include "daybook/codec/internal/envelope.h"
 
 namespace daybook::bus::internal {

@@ -7,7 +7,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/event_record.h"
 #include "daybook/bus/internal/partition_reader.h"
 
 namespace daybook::bus::internal {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/core/strong.h"
 #include "daybook/store/event_store.h"

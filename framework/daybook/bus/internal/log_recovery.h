@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "daybook/bus/bus.h"
-#include "daybook/bus/command_router.h"
-#include "daybook/bus/event_publisher.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/bus/internal/command_router.h"
+#include "daybook/bus/internal/event_publisher.h"
 #include "daybook/runtime/internal/stored_tags.h"
 #include "daybook/runtime/internal/trial_partition.h"
 #include "daybook/store/event_store.h"

@@ -14,9 +14,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/bus/consumer.h"
-#include "daybook/bus/event_record.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/consumer.h"
+#include "daybook/bus/internal/event_record.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/core/uuid.h"

@@ -6,8 +6,8 @@
 #include <memory>
 #include <vector>
 
-#include "daybook/bus/consumer.h"
 #include "daybook/bus/internal/answered_offsets.h"
+#include "daybook/bus/internal/consumer.h"
 #include "daybook/runtime/partition.h"
 
 namespace daybook::bus::internal {

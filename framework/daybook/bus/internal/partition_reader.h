@@ -12,7 +12,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 
 namespace daybook::bus::internal {
 

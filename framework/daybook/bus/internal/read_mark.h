@@ -1,7 +1,7 @@
 #ifndef DAYBOOK_BUS_INTERNAL_READ_MARK_H_
 #define DAYBOOK_BUS_INTERNAL_READ_MARK_H_
 
-#include "daybook/bus/consumer.h"
+#include "daybook/bus/internal/consumer.h"
 
 namespace daybook::bus::internal {
 

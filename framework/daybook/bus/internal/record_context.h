@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/core/stream_id.h"
 

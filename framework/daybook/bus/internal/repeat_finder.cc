@@ -6,7 +6,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/event_record.h"
 #include "daybook/cloudevents/internal/headers.h"
 
 namespace daybook::bus::internal {

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 
 namespace daybook::bus::internal {
 

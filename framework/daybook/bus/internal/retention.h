@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/bus/admin.h"
+#include "daybook/bus/internal/admin.h"
 
 // Translates between a retention and the settings of a topic. An infinite retention keeps records for ever.
 //

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "daybook/bus/event_publisher.h"
+#include "daybook/bus/internal/event_publisher.h"
 
 namespace daybook::bus::internal {
 

@@ -10,8 +10,8 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/bus/bus.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/bus/internal/record.h"
 
 namespace daybook::bus::internal {
 

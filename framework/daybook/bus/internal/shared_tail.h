@@ -15,8 +15,8 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
-#include "daybook/bus/consumer.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/consumer.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/core/timestamp.h"
 
 namespace daybook::bus::internal {

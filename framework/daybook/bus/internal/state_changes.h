@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "daybook/bus/event_publisher.h"
-#include "daybook/bus/state_fold.h"
+#include "daybook/bus/internal/event_publisher.h"
+#include "daybook/bus/internal/state_fold.h"
 
 namespace daybook::bus::internal {
 

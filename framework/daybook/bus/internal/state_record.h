@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "daybook/bus/record.h"
-#include "daybook/bus/state_fold.h"
+#include "daybook/bus/internal/record.h"
+#include "daybook/bus/internal/state_fold.h"
 #include "daybook/core/strong.h"
 
 namespace daybook::bus::internal {
@@ -18,7 +18,7 @@ inline constexpr std::string_view kEarlierStatesHeader = "daybook.earlier";
 // Returns 0 for a record without that header.
 std::int64_t EarlierStatesOf(const Record& record);
 
-// A state as a record of its compacted topic: as bus/event_record.h, but ce_type says what the change was,
+// A state as a record of its compacted topic: as bus/internal/event_record.h, but ce_type says what the change was,
 // ce_dataschema what the value is, ce_source ends in "/state", and ce_id and ce_sequence are those of the last event in
 // it. A null value: the aggregate is gone. The record refers to the arguments; `headers` is replaced.
 absl::StatusOr<OutgoingRecord> EncodeState(std::string_view topic, PartitionId partition, Position position,

@@ -5,8 +5,8 @@
 #include <functional>
 
 #include "absl/status/statusor.h"
-#include "daybook/bus/bus.h"
-#include "daybook/bus/event_publisher.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/bus/internal/event_publisher.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::bus::internal {

@@ -8,10 +8,10 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "daybook/bus/admin.h"
+#include "daybook/bus/internal/admin.h"
+#include "daybook/bus/internal/producer.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/bus/internal/topic_tail.h"
-#include "daybook/bus/producer.h"
-#include "daybook/bus/record.h"
 #include "daybook/core/strong.h"
 
 namespace daybook::bus::internal {

@@ -9,8 +9,8 @@
 #include "daybook/base/internal/size_limit.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/bus/internal/new_topic.h"
 #include "daybook/bus/internal/retention.h"
-#include "daybook/bus/new_topic.h"
 
 namespace daybook::bus::internal {
 namespace {

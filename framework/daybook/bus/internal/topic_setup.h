@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "daybook/bus/admin.h"
+#include "daybook/bus/internal/admin.h"
 
 // Creates and compares topics on brokers where an administrator may have created them, and where this process may lack
 // the right to. Kafka checks that right before it looks for the topic, so nothing is created without looking first.

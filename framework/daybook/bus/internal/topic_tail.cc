@@ -14,7 +14,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/event_record.h"
 #include "daybook/bus/internal/event_substitute.h"
 #include "daybook/bus/internal/partition_reader.h"
 #include "daybook/bus/internal/state_record.h"

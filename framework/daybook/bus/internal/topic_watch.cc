@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/event_record.h"
 #include "daybook/bus/internal/partition_reader.h"
 
 namespace daybook::bus::internal {

@@ -8,7 +8,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/bus/internal/offset_reader.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/store/event_store.h"

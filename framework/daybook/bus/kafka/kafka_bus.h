@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 
 namespace daybook::bus {
 

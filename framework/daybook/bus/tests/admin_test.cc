@@ -1,4 +1,4 @@
-#include "daybook/bus/admin.h"
+#include "daybook/bus/internal/admin.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/bus/kept_topic.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/internal/kept_topic.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 
 namespace daybook::bus {
 namespace {

@@ -1,4 +1,4 @@
-#include "daybook/bus/command_consumer.h"
+#include "daybook/bus/internal/command_consumer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "daybook/base/internal/trace.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/command_record.h"
 #include "daybook/bus/tests/crashing_bus.h"
 #include "daybook/bus/tests/published_log.h"
 #include "daybook/runtime/tests/account.h"

@@ -1,4 +1,4 @@
-#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/command_record.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "daybook/bus/dead_letter_replay.h"
+#include "daybook/bus/internal/dead_letter_replay.h"
 
 #include <gtest/gtest.h>
 
@@ -11,9 +11,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
-#include "daybook/bus/dead_letter.h"
-#include "daybook/bus/dead_letter_mark.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/internal/dead_letter.h"
+#include "daybook/bus/internal/dead_letter_mark.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/testing/forwarding_bus.h"
 
 namespace daybook::bus {

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/bus/dead_letter.h"
-#include "daybook/bus/dead_letter_topics.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/internal/dead_letter.h"
+#include "daybook/bus/internal/dead_letter_topics.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forwarding_bus.h"
 

@@ -1,4 +1,4 @@
-#include "daybook/bus/dead_letter_topics.h"
+#include "daybook/bus/internal/dead_letter_topics.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,10 +14,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
-#include "daybook/bus/dead_letter.h"
-#include "daybook/bus/dead_letter_mark.h"
-#include "daybook/bus/dead_letter_replay.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/internal/dead_letter.h"
+#include "daybook/bus/internal/dead_letter_mark.h"
+#include "daybook/bus/internal/dead_letter_replay.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forwarding_bus.h"
 

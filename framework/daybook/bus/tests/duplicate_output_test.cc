@@ -2,7 +2,7 @@
 // read back at the start.
 #include <gtest/gtest.h>
 
-#include "daybook/bus/event_publisher.h"
+#include "daybook/bus/internal/event_publisher.h"
 #include "daybook/bus/tests/crashing_bus.h"
 #include "daybook/bus/tests/published_log.h"
 #include "daybook/testing/data_fault.h"

@@ -1,4 +1,4 @@
-#include "daybook/bus/event_publisher.h"
+#include "daybook/bus/internal/event_publisher.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -13,8 +13,8 @@
 #include "daybook/base/internal/trace.h"
 #include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
+#include "daybook/bus/internal/send_and_wait.h"
 #include "daybook/bus/internal/state_record.h"
-#include "daybook/bus/send_and_wait.h"
 #include "daybook/bus/tests/crashing_bus.h"
 #include "daybook/bus/tests/published_log.h"
 #include "daybook/codec/internal/envelope.h"

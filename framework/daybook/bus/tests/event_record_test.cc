@@ -1,4 +1,4 @@
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/event_record.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

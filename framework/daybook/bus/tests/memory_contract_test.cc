@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/testing/bus_contract.h"
 
 namespace daybook::bus {

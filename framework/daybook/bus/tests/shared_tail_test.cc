@@ -10,8 +10,8 @@
 #include <thread>
 
 #include "daybook/base/reason.h"
+#include "daybook/bus/internal/topic_event_source.h"
 #include "daybook/bus/tests/topic_log.h"
-#include "daybook/bus/topic_event_source.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/forwarding_bus.h"

@@ -1,6 +1,6 @@
 // Projections over events topics, on the bus inside the process: what they come to must equal projections over the log
 // itself, whatever happens on the way.
-#include "daybook/bus/topic_event_source.h"
+#include "daybook/bus/internal/topic_event_source.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 
 #include "absl/synchronization/notification.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/dead_letter.h"
 #include "daybook/bus/internal/dead_letter_sender.h"
 #include "daybook/bus/tests/topic_log.h"
 #include "daybook/projection/projector.h"

@@ -13,7 +13,7 @@
 
 #include "absl/time/time.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/event_record.h"
 #include "daybook/codec/internal/envelope.h"
 
 namespace daybook::bus {

@@ -10,7 +10,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/dead_letter.h"
 
 namespace daybook::capture::internal {
 namespace {

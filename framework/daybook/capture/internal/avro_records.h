@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/capture/internal/avro_schema.h"
 #include "daybook/capture/internal/schema_registry.h"
 

@@ -11,7 +11,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/dead_letter.h"
 #include "daybook/bus/internal/read_mark.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 

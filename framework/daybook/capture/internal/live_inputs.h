@@ -16,7 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/capture/instance_gateway.h"
 #include "daybook/capture/internal/avro_records.h"
 #include "daybook/capture/internal/connector_guard.h"
@@ -67,7 +67,7 @@ class LiveInputs {
   std::uint64_t outbox() const;
   std::vector<LiveGatewayStatus::Instance> Instances() const;
 
-  // Of both consumers, as bus/consumer.h.
+  // Of both consumers, as bus/internal/consumer.h.
   absl::Status health() const;
   bool CaughtUp() const;
   std::vector<store::OpenStore> stores() const;

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/dead_letter.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::capture {

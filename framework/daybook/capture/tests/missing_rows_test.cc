@@ -4,8 +4,8 @@
 #include <memory>
 #include <sstream>
 
-#include "daybook/bus/consumer.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/internal/consumer.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/capture/gateway_status.h"
 #include "daybook/capture/running_missing_rows.h"
 #include "daybook/capture/tests/parcel_database.h"

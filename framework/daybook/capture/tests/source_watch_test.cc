@@ -10,7 +10,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/capture/tests/parcel_database.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"

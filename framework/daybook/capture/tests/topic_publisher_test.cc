@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/capture/tests/parcel_database.h"
 #include "daybook/testing/fake_clock.h"
 #include "daybook/testing/forwarding_bus.h"

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/cluster/follower.h"
 #include "daybook/cluster/journal_commit_point.h"
 #include "daybook/core/strong.h"

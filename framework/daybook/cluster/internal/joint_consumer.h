@@ -16,8 +16,8 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/bus/bus.h"
-#include "daybook/bus/consumer.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/bus/internal/consumer.h"
 
 namespace daybook::cluster::internal {
 

@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "daybook/bus/admin.h"
-#include "daybook/bus/consumer.h"
+#include "daybook/bus/internal/admin.h"
+#include "daybook/bus/internal/consumer.h"
 #include "daybook/core/strong.h"
 
 // The checks and messages that a starting and a running instance share. No message advises deleting data: an instance

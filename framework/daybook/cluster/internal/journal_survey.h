@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/store/event_store.h"
 
 // What an instance without a replica can learn about a journal from the first and last records of its partitions.

@@ -11,9 +11,9 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/bus/internal/kept_topic.h"
 #include "daybook/bus/internal/retention.h"
-#include "daybook/bus/kept_topic.h"
-#include "daybook/bus/send_and_wait.h"
+#include "daybook/bus/internal/send_and_wait.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/internal/journal_survey.h"
 

@@ -12,8 +12,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/bus/producer.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/producer.h"
+#include "daybook/bus/internal/record.h"
 
 namespace daybook::cluster::internal {
 

@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/bus/producer.h"
+#include "daybook/bus/internal/producer.h"
 
 namespace daybook::cluster::internal {
 

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "daybook/base/clock.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/internal/journal_writer.h"
 #include "daybook/cluster/internal/watched_producer.h"
 #include "daybook/cluster/tests/instance.h"

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "daybook/base/reason.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/journal_batch.h"
 #include "daybook/cluster/tests/instance.h"
 #include "daybook/cluster/tests/simulated_journal.h"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/cluster/follower.h"
 #include "daybook/cluster/journal_commit_point.h"
 #include "daybook/store/memory/memory_event_store.h"

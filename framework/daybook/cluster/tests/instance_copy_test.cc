@@ -16,7 +16,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/forwarding/folder_copy.h"

@@ -16,7 +16,7 @@
 #include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/harness.h"

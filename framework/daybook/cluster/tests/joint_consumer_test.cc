@@ -10,7 +10,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/internal/interruptible.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/testing/eventually.h"
 
 namespace daybook::cluster::internal {

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/journal_place.h"
 #include "daybook/cluster/tests/instance.h"
 

@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/internal/split_plan.h"
 #include "daybook/cluster/journal_topic.h"

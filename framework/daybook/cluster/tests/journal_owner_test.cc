@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/bus/memory/memory_bus.h"
-#include "daybook/bus/send_and_wait.h"
+#include "daybook/bus/internal/send_and_wait.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/journal_rules.h"
 #include "daybook/cluster/tests/instance.h"
 #include "daybook/testing/fake_ids.h"

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "daybook/bus/memory/memory_bus.h"
-#include "daybook/bus/send_and_wait.h"
+#include "daybook/bus/internal/send_and_wait.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forwarding_bus.h"

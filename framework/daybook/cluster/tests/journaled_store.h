@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/cluster/follower.h"
 #include "daybook/cluster/journal_commit_point.h"
 #include "daybook/runtime/tests/passing_store.h"

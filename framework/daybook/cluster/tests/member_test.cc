@@ -14,7 +14,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/cluster/replica.h"
 #include "daybook/runtime/executor.h"

@@ -18,7 +18,7 @@
 #include "absl/synchronization/notification.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/cluster/tests/instance.h"

@@ -12,7 +12,7 @@
 
 #include "absl/algorithm/container.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/internal/duties.h"
 #include "daybook/cluster/internal/instance_access.h"

@@ -21,7 +21,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/command_router.h"
+#include "daybook/bus/internal/command_router.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/tests/simulated_topic.h"
 #include "daybook/core/internal/log_place.h"

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/cluster/replica.h"
 #include "daybook/runtime/executor.h"

@@ -13,8 +13,8 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/bus/bus.h"
-#include "daybook/bus/producer.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/bus/internal/producer.h"
 #include "daybook/core/timestamp.h"
 
 namespace daybook::cluster {

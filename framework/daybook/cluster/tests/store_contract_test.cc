@@ -2,7 +2,7 @@
 #include <memory>
 
 #include "daybook/base/status.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/tests/journaled_store.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/testing/event_store_contract.h"

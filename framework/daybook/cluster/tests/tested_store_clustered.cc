@@ -1,7 +1,7 @@
 #include <utility>
 
 #include "daybook/base/internal/check.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/tests/journaled_store.h"
 #include "daybook/runtime/tests/tested_store.h"
 #include "daybook/store/memory/memory_event_store.h"

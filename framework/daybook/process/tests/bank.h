@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "daybook/bus/command_router.h"
+#include "daybook/bus/internal/command_router.h"
 #include "daybook/process/process_runner.h"
 #include "daybook/projection/projector.h"
 #include "daybook/runtime/executor.h"

@@ -62,7 +62,7 @@ class EventFeed {
 };
 
 // Where projections get one partition's log from: a store of this process (StoreEventSource), or topics
-// (bus/topic_event_source.h).
+// (bus/internal/topic_event_source.h).
 //
 //   ProjectionRunner runner(source, read_models, {});
 //

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "daybook/bus/command_router.h"
+#include "daybook/bus/internal/command_router.h"
 #include "daybook/observe/metrics.h"
 #include "daybook/subscriptions/internal/listener_source.h"
 #include "daybook/subscriptions/internal/listener_store.h"

@@ -21,7 +21,7 @@
 #include "daybook/base/internal/budget.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/event_record.h"
 #include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/http/query.h"
 #include "daybook/http/response_stream.h"

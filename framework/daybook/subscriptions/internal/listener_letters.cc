@@ -9,7 +9,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/dead_letter_mark.h"
+#include "daybook/bus/internal/dead_letter_mark.h"
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/internal/personal_data.h"
 

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daybook/bus/dead_letter_box.h"
+#include "daybook/bus/internal/dead_letter_box.h"
 #include "daybook/subscriptions/internal/dispatcher.h"
 #include "daybook/subscriptions/internal/listener_store.h"
 #include "daybook/v1/listener.pb.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/testing/bus_contract.h"
 
 // What the files of the bus's contract share.

@@ -11,8 +11,8 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/kept_topic.h"
-#include "daybook/bus/send_and_wait.h"
+#include "daybook/bus/internal/kept_topic.h"
+#include "daybook/bus/internal/send_and_wait.h"
 
 namespace daybook::topics::internal {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/dead_letter.h"
 #include "daybook/bus/internal/retention.h"
 
 namespace daybook::topics::internal {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "daybook/app/internal/erased_data.h"
-#include "daybook/bus/admin.h"
-#include "daybook/bus/event_publisher.h"
+#include "daybook/bus/internal/admin.h"
+#include "daybook/bus/internal/event_publisher.h"
 #include "daybook/core/internal/log_place.h"
 
 // Lists topics among the places that hold copies of a service's data (app::Host::copies).

@@ -13,7 +13,7 @@
 #include "daybook/app/app.h"
 #include "daybook/app/internal/upgrade/fold_record.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/runtime/tests/named_releases.h"
 #include "daybook/testing/eventually.h"

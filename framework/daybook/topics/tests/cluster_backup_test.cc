@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "daybook/app/app.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/testing/temporary_directory.h"

@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "daybook/app/engine.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/cluster/journal_start.h"

@@ -18,7 +18,7 @@
 #include "absl/time/clock.h"
 #include "daybook/app/app.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/journal_record.h"
 #include "daybook/cluster/journal_topic.h"
 #include "daybook/runtime/tests/account.h"

@@ -17,7 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/journal_record.h"
 #include "daybook/cluster/journal_topic.h"

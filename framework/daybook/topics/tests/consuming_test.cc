@@ -12,7 +12,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/bus/internal/direct_capture.h"
 #include "daybook/bus/internal/fixed_input.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/runtime/internal/partition_set.h"
 #include "daybook/runtime/internal/standing_partition.h"
 #include "daybook/runtime/tests/harness.h"

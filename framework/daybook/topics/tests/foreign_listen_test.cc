@@ -1,5 +1,5 @@
-#include "daybook/bus/memory/memory_bus.h"
-#include "daybook/bus/send_and_wait.h"
+#include "daybook/bus/internal/send_and_wait.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/topics/listen.h"
 #include "daybook_test/v1/sale.pb.h"

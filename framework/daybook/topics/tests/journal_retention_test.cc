@@ -15,7 +15,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/send_and_wait.h"
+#include "daybook/bus/internal/send_and_wait.h"
 #include "daybook/cluster/journal_record.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/testing/eventually.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/erasure/tests/patients.h"
 #include "daybook/store/internal/movable_log.h"
 #include "daybook/tool/erasures_command.h"

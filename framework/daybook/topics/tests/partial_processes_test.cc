@@ -13,7 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/process/tests/relay.h"
 #include "daybook/store/internal/movable_log.h"
 #include "daybook/testing/eventually.h"

@@ -17,7 +17,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/event_record.h"
 #include "daybook/process/saga.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/topics/tests/freezable_proxy.h"

@@ -22,7 +22,7 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/core/outbox.h"
 #include "daybook/projection/states.h"
 #include "daybook/runtime/internal/outbox_cursors.h"

@@ -13,7 +13,7 @@
 #include "daybook/app/history.h"
 #include "daybook/app/identifiers.h"
 #include "daybook/base/reason.h"
-#include "daybook/bus/memory/memory_bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/seeded_bug.h"

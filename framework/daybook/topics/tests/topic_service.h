@@ -8,7 +8,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/app.h"
 #include "daybook/app/engine.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/topics/internal/publish/topic_stages.h"
 
 namespace daybook::topics {

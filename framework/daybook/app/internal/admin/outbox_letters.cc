@@ -15,9 +15,9 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/command_record.h"
-#include "daybook/bus/dead_letter_box.h"
-#include "daybook/bus/dead_letter_mark.h"
+#include "daybook/bus/internal/command_record.h"
+#include "daybook/bus/internal/dead_letter_box.h"
+#include "daybook/bus/internal/dead_letter_mark.h"
 #include "daybook/process/internal/pending_work.h"
 
 namespace daybook::app::internal {

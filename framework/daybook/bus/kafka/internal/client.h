@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/bus/kafka/internal/attempt.h"
 #include "daybook/bus/kafka/internal/bus_options.h"
 #include "daybook/bus/kafka/internal/connections.h"

@@ -11,7 +11,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/record.h"
 
 namespace daybook::bus::internal {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 
 namespace daybook::bus::internal {
 

@@ -6,7 +6,7 @@
 #include <span>
 #include <vector>
 
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/record.h"
 
 // Views of a message that librdkafka has fetched. They live as long as the message.
 namespace daybook::bus::internal {

@@ -6,7 +6,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/bus/admin.h"
+#include "daybook/bus/internal/admin.h"
 #include "daybook/bus/kafka/internal/client.h"
 #include "daybook/bus/kafka/internal/handles.h"
 #include "daybook/bus/kafka/kafka_bus.h"

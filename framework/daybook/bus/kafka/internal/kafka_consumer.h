@@ -16,7 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/bus/consumer.h"
+#include "daybook/bus/internal/consumer.h"
 #include "daybook/bus/internal/interruptible.h"
 #include "daybook/bus/kafka/internal/client.h"
 #include "daybook/bus/kafka/internal/handles.h"

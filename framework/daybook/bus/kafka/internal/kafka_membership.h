@@ -9,10 +9,10 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/bus/internal/membership.h"
 #include "daybook/bus/kafka/internal/client.h"
 #include "daybook/bus/kafka/internal/handles.h"
 #include "daybook/bus/kafka/kafka_bus.h"
-#include "daybook/bus/membership.h"
 
 namespace daybook::bus::internal {
 

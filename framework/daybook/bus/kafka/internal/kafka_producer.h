@@ -14,11 +14,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/bus/internal/producer.h"
 #include "daybook/bus/kafka/internal/client.h"
 #include "daybook/bus/kafka/internal/handles.h"
 #include "daybook/bus/kafka/internal/order_guard.h"
 #include "daybook/bus/kafka/kafka_bus.h"
-#include "daybook/bus/producer.h"
 
 namespace daybook::bus::internal {
 

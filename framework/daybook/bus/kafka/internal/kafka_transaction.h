@@ -4,11 +4,11 @@
 #include <memory>
 #include <vector>
 
+#include "daybook/bus/internal/transaction.h"
 #include "daybook/bus/kafka/internal/client.h"
 #include "daybook/bus/kafka/internal/handles.h"
 #include "daybook/bus/kafka/internal/order_guard.h"
 #include "daybook/bus/kafka/kafka_bus.h"
-#include "daybook/bus/transaction.h"
 
 namespace daybook::bus::internal {
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "absl/time/time.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/record.h"
 
 namespace daybook::bus::internal {
 

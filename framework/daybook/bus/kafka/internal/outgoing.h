@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/bus/kafka/internal/handles.h"
-#include "daybook/bus/record.h"
 
 namespace daybook::bus::internal {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/bus/kafka/tests/broker.h"
 
 namespace daybook::testing {

@@ -15,9 +15,9 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
+#include "daybook/bus/internal/kept_topic.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/bus/kafka/tests/cluster.h"
-#include "daybook/bus/kept_topic.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 

@@ -15,9 +15,9 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
+#include "daybook/bus/internal/transaction.h"
 #include "daybook/bus/memory/internal/groups.h"
 #include "daybook/bus/memory/internal/topics.h"
-#include "daybook/bus/transaction.h"
 
 namespace daybook::bus::internal {
 
@@ -42,7 +42,7 @@ class MemoryBroker {
 
   absl::StatusOr<Delivery> Append(const OutgoingRecord& record);
 
-  // Transactions. Errors as those of bus/transaction.h.
+  // Transactions. Errors as those of bus/internal/transaction.h.
   ProducerEpoch Init(const std::string& id, absl::Duration transaction_timeout);
   absl::Status Begin(const std::string& id, ProducerEpoch epoch);
   absl::Status Send(const std::string& id, ProducerEpoch epoch, const OutgoingRecord& record);

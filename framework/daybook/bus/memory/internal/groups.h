@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "daybook/bus/membership.h"
+#include "daybook/bus/internal/membership.h"
 #include "daybook/bus/memory/internal/topics.h"
 
 namespace daybook::bus::internal {

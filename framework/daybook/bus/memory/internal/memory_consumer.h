@@ -8,7 +8,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/bus/consumer.h"
+#include "daybook/bus/internal/consumer.h"
 #include "daybook/bus/memory/internal/broker.h"
 
 namespace daybook::bus::internal {

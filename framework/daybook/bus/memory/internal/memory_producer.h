@@ -7,9 +7,9 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/bus/internal/producer.h"
+#include "daybook/bus/internal/transaction.h"
 #include "daybook/bus/memory/internal/broker.h"
-#include "daybook/bus/producer.h"
-#include "daybook/bus/transaction.h"
 
 namespace daybook::bus::internal {
 

@@ -13,10 +13,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/bus/admin.h"
-#include "daybook/bus/consumer.h"
-#include "daybook/bus/producer.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/admin.h"
+#include "daybook/bus/internal/consumer.h"
+#include "daybook/bus/internal/producer.h"
+#include "daybook/bus/internal/record.h"
 #include "daybook/core/strong.h"
 
 namespace daybook::bus::internal {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter_box.h"
+#include "daybook/bus/internal/dead_letter_box.h"
 #include "daybook/erasure/internal/peers/cluster_progress.h"
 #include "daybook/process/todo_list.h"
 #include "daybook/projection/internal/model_marks.h"

@@ -4,7 +4,7 @@
 
 #include "daybook/base/internal/check.h"
 #include "daybook/base/internal/trace_context.h"
-#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/command_record.h"
 #include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/refusals.h"

@@ -9,7 +9,7 @@
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/internal/trace_context.h"
 #include "daybook/base/log.h"
-#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/command_record.h"
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/process/internal/refusals.h"
 #include "daybook/process/internal/runner/took_effect.h"

@@ -14,7 +14,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
-#include "daybook/bus/command_router.h"
+#include "daybook/bus/internal/command_router.h"
 #include "daybook/codec/upcasters.h"
 #include "daybook/process/internal/outbox/outbox_process.h"
 #include "daybook/process/internal/runner/call_desk.h"

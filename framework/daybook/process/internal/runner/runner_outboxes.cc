@@ -12,7 +12,7 @@
 #include "absl/synchronization/notification.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/command_record.h"
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/process/internal/runner/runner_impl.h"
 #include "daybook/runtime/internal/noted_processes.h"

@@ -15,7 +15,7 @@
 #include "daybook/base/internal/trace_context.h"
 #include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/command_record.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/core/context.h"
 #include "daybook/process/internal/advance.h"

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "daybook/base/clock.h"
-#include "daybook/bus/command_router.h"
+#include "daybook/bus/internal/command_router.h"
 #include "daybook/core/process_manager.h"
 #include "daybook/core/stream_id.h"
 #include "daybook/process/internal/step_code.h"

@@ -2,7 +2,7 @@
 #define DAYBOOK_PROCESS_INTERNAL_RUNNER_TOOK_EFFECT_H_
 
 #include "absl/status/statusor.h"
-#include "daybook/bus/command_record.h"
+#include "daybook/bus/internal/command_record.h"
 #include "daybook/core/internal/log_place.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/process/internal/runner/own_processes.h"

@@ -14,7 +14,7 @@
 #include "daybook/app/host.h"
 #include "daybook/app/long_reads.h"
 #include "daybook/base/internal/periodic_task.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/v1/forwarding.pb.h"
 

@@ -13,7 +13,7 @@
 #include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/app/shared_log.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/internal/instance_access.h"
 #include "daybook/cluster/moving_store.h"

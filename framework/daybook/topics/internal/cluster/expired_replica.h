@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/cluster/instance_copy.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/internal/topic_copies.h"

@@ -6,7 +6,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/bus/record.h"
+#include "daybook/bus/internal/record.h"
 
 // Finds offsets at which all partitions of a journal ended at the same instant.
 //

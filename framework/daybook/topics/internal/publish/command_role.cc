@@ -10,7 +10,7 @@
 #include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter_topics.h"
+#include "daybook/bus/internal/dead_letter_topics.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/publish/latencies.h"

@@ -7,7 +7,7 @@
 
 #include "absl/time/time.h"
 #include "daybook/app/extension.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/topics/internal/publish/topic_stages.h"
 #include "daybook/topics/internal/query/writes_settings.h"
 

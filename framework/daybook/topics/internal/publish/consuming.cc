@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/dead_letter.h"
 #include "daybook/bus/internal/retention.h"
 
 namespace daybook::topics::internal {

@@ -4,8 +4,8 @@
 #include <functional>
 #include <string>
 
-#include "daybook/bus/command_consumer.h"
-#include "daybook/bus/event_publisher.h"
+#include "daybook/bus/internal/command_consumer.h"
+#include "daybook/bus/internal/event_publisher.h"
 #include "daybook/observe/metrics.h"
 
 // The latency histograms of the topic stages. Thread safety: any thread may call the results. `metrics` outlives them.

@@ -5,7 +5,7 @@
 
 #include "daybook/app/engine.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/command_router.h"
+#include "daybook/bus/internal/command_router.h"
 #include "daybook/bus/internal/log_recovery.h"
 #include "daybook/runtime/internal/trial_partition.h"
 #include "daybook/store/internal/history_file.h"

@@ -4,7 +4,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/app.h"
 #include "daybook/app/settings.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/topics/kafka.h"
 
 namespace daybook::topics::internal {

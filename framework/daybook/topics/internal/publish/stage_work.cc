@@ -11,7 +11,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/dead_letter.h"
 
 namespace daybook::topics::internal {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/runtime/internal/leader_work.h"
 #include "daybook/topics/internal/publish/consuming.h"
 #include "daybook/topics/internal/publish/publishing.h"

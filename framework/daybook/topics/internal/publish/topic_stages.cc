@@ -10,10 +10,10 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter.h"
+#include "daybook/bus/internal/dead_letter.h"
+#include "daybook/bus/internal/new_topic.h"
 #include "daybook/bus/internal/retention.h"
 #include "daybook/bus/internal/topic_setup.h"
-#include "daybook/bus/new_topic.h"
 
 namespace daybook::topics::internal {
 namespace {

@@ -15,7 +15,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/topics/internal/publish/consuming.h"
 #include "daybook/topics/internal/publish/publishing.h"
 #include "daybook/topics/internal/publish/service_topics.h"

@@ -21,7 +21,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/topic_event_source.h"
+#include "daybook/bus/internal/topic_event_source.h"
 #include "daybook/observe/lag_watch.h"
 #include "daybook/runtime/internal/partition_set.h"
 #include "daybook/store/internal/data_layout.h"

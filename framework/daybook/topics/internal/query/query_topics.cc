@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "daybook/base/status.h"
-#include "daybook/bus/dead_letter_topics.h"
 #include "daybook/bus/internal/dead_letter_sender.h"
-#include "daybook/bus/topic_event_source.h"
+#include "daybook/bus/internal/dead_letter_topics.h"
+#include "daybook/bus/internal/topic_event_source.h"
 #include "daybook/topics/internal/query/refilled_events.h"
 #include "daybook/topics/internal/topic_copies.h"
 

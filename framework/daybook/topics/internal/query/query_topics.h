@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/app/host.h"
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/projection/internal/event_source.h"
 #include "daybook/topics/internal/query/command_service_watch.h"
 #include "daybook/topics/internal/query/followed_history.h"

@@ -11,7 +11,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/event_record.h"
 #include "daybook/bus/internal/merged_log.h"
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/topics/internal/query/remote_events.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "daybook/bus/bus.h"
+#include "daybook/bus/internal/bus.h"
 #include "daybook/core/strong.h"
 #include "daybook/projection/internal/event_source.h"
 #include "daybook/topics/internal/query/command_service_watch.h"

@@ -17,7 +17,7 @@
 #include "daybook/base/internal/backoff.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/event_record.h"
+#include "daybook/bus/internal/event_record.h"
 #include "daybook/subscriptions/internal/catalog.h"
 #include "daybook/v1/forwarding.pb.h"
 

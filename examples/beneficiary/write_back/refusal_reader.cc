@@ -8,7 +8,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/process/process_aggregate.h"
+#include "daybook/process/internal/process_aggregate.h"
 
 namespace beneficiary::write_back {
 

@@ -23,7 +23,7 @@
 #include "daybook/bus/internal/command_router.h"
 #include "daybook/core/aggregate.h"
 #include "daybook/core/internal/log_place.h"
-#include "daybook/process/process_runner.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/projection/internal/shown.h"
 #include "daybook/projection/projector.h"
 #include "daybook/runtime/executor.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "daybook/observe/metrics.h"
-#include "daybook/process/process_runner.h"
+#include "daybook/process/internal/process_runner.h"
 
 namespace daybook::app {
 

@@ -16,7 +16,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/process/todo_list.h"
+#include "daybook/process/internal/todo_list.h"
 #include "daybook/projection/internal/partial_progress.h"
 
 namespace daybook::app {

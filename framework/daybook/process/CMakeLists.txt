@@ -1,10 +1,10 @@
 # Process managers: events in, commands out, and deadlines in between.
 daybook_module(process
-  HEADERS call.h process_aggregate.h process_runner.h saga.h saga_step.h todo_list.h internal/advance.h
+  HEADERS call.h internal/process_aggregate.h internal/process_runner.h saga.h saga_step.h internal/todo_list.h internal/advance.h
           internal/step_code.h internal/todo.h internal/upcast_input.h internal/outbox/outbox_process.h
           internal/runner/call_desk.h internal/saga/saga_commands.h internal/saga/saga_inputs.h
           internal/saga/saga_machine.h
-  SOURCES call.cc process_runner.cc process_status.cc internal/advance.cc internal/refusals.cc internal/todo.cc
+  SOURCES call.cc internal/process_runner.cc internal/process_status.cc internal/advance.cc internal/refusals.cc internal/todo.cc
           internal/upcast_input.cc internal/outbox/outbox_handovers.cc internal/outbox/outbox_lane.cc
           internal/outbox/outbox_process.cc internal/outbox/outbox_reader.cc internal/runner/agenda.cc
           internal/runner/call_desk.cc internal/runner/call_queue.cc internal/runner/catch_up.cc

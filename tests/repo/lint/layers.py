@@ -205,7 +205,7 @@ RELEASED_INTERNAL_MEMBERS = {
     ],
     "daybook/forwarding/folder_copy.h": ["terms"],
     "daybook/postgres/database.h": ["Declare"],
-    "daybook/process/process_runner.h": ["AddOutbox"],
+    "daybook/process/internal/process_runner.h": ["AddOutbox"],
     "daybook/process/saga.h": ["SagaDefinition"],
     "daybook/projection/internal/follower.h": ["RowScopes", "scopes"],
     "daybook/projection/projector.h": ["Index", "AddExternal", "External"],

@@ -26,7 +26,7 @@
 #include "daybook/codec/upcasters.h"
 #include "daybook/core/aggregate.h"
 #include "daybook/http/types.h"
-#include "daybook/process/process_runner.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/projection/projector.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/internal/placement.h"

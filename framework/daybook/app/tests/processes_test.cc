@@ -14,7 +14,7 @@
 #include "daybook/app/read_model_status.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/observe/metrics.h"
-#include "daybook/process/todo_list.h"
+#include "daybook/process/internal/todo_list.h"
 #include "daybook/projection/projector.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"

@@ -11,7 +11,7 @@
 #include "daybook/app/tests/order_saga.h"
 #include "daybook/base/internal/uuid_source.h"
 #include "daybook/codec/internal/envelope.h"
-#include "daybook/process/process_aggregate.h"
+#include "daybook/process/internal/process_aggregate.h"
 
 namespace saga_test {
 namespace {

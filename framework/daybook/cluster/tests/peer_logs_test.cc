@@ -19,7 +19,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/log_server.h"
-#include "daybook/process/process_runner.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/process/tests/relay.h"
 #include "daybook/runtime/internal/partition_set.h"
 #include "daybook/store/memory/memory_event_store.h"

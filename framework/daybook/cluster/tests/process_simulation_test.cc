@@ -25,7 +25,7 @@
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/tests/simulated_topic.h"
 #include "daybook/core/internal/log_place.h"
-#include "daybook/process/process_runner.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/process/tests/relay.h"
 #include "daybook/projection/projector.h"
 #include "daybook/runtime/executor.h"

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/console/internal/source.h"
-#include "daybook/process/process_runner.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/v1/saga.pb.h"
 
 // Reads the past of a process instance from its stream. Thread safety: as Source.

@@ -16,7 +16,7 @@
 #include "daybook/erasure/internal/sweep/rewrite.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/pending_work.h"
-#include "daybook/process/todo_list.h"
+#include "daybook/process/internal/todo_list.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/store/internal/movable_log.h"
 #include "daybook/v1/process.pb.h"

@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "daybook/bus/internal/command_router.h"
-#include "daybook/process/process_runner.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/projection/projector.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/internal/commit_point.h"

@@ -15,8 +15,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/internal/budget.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/process/internal/runner/backlog.h"
-#include "daybook/process/process_runner.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/runtime/command_batch.h"
 #include "daybook/runtime/tests/account.h"

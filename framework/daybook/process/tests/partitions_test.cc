@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/internal/rising_clock.h"
-#include "daybook/process/process_runner.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/process/tests/relay.h"
 #include "daybook/projection/read_model.h"

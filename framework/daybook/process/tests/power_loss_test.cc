@@ -16,7 +16,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "daybook/process/process_runner.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/store/rocks/internal/rocks_file_system.h"
 #include "daybook/testing/data_fault.h"

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/process/internal/runner/overdue.h"
-#include "daybook/process/process_runner.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/runtime/internal/noted_processes.h"
 #include "daybook/runtime/tests/account.h"

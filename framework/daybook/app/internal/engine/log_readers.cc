@@ -10,7 +10,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/erasing_types.h"
 #include "daybook/process/internal/pending_work.h"
-#include "daybook/process/todo_list.h"
+#include "daybook/process/internal/todo_list.h"
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/projection/internal/parked_erasures.h"
 #include "daybook/projection/internal/rebuilds.h"

@@ -13,7 +13,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/dead_letter_box.h"
 #include "daybook/erasure/internal/peers/cluster_progress.h"
-#include "daybook/process/todo_list.h"
+#include "daybook/process/internal/todo_list.h"
 #include "daybook/projection/internal/model_marks.h"
 
 namespace daybook::erasure::internal {

@@ -15,8 +15,8 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/core/timestamp.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/process/internal/todo.h"
-#include "daybook/process/process_runner.h"
 
 namespace daybook::process::internal {
 

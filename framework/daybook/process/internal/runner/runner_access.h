@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daybook/process/process_runner.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/runtime/internal/leader_work.h"
 
 namespace daybook::process::internal {

@@ -14,6 +14,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/strings.h"
 #include "daybook/process/internal/outbox/outbox_lane.h"
+#include "daybook/process/internal/process_runner.h"
 #include "daybook/process/internal/runner/agenda.h"
 #include "daybook/process/internal/runner/backlog.h"
 #include "daybook/process/internal/runner/call_desk.h"
@@ -23,7 +24,6 @@
 #include "daybook/process/internal/runner/held_work.h"
 #include "daybook/process/internal/runner/inline_steps.h"
 #include "daybook/process/internal/runner/own_processes.h"
-#include "daybook/process/process_runner.h"
 #include "daybook/runtime/command_batch.h"
 #include "daybook/runtime/internal/state_copies.h"
 

@@ -17,7 +17,7 @@
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/internal/instance_access.h"
 #include "daybook/cluster/moving_store.h"
-#include "daybook/process/todo_list.h"
+#include "daybook/process/internal/todo_list.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/projector.h"
 #include "daybook/store/rocks/internal/scrub.h"

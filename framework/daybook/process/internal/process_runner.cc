@@ -1,4 +1,4 @@
-#include "daybook/process/process_runner.h"
+#include "daybook/process/internal/process_runner.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_PROCESS_PROCESS_RUNNER_H_
-#define DAYBOOK_PROCESS_PROCESS_RUNNER_H_
+#ifndef DAYBOOK_PROCESS_INTERNAL_PROCESS_RUNNER_H_
+#define DAYBOOK_PROCESS_INTERNAL_PROCESS_RUNNER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -20,10 +20,10 @@
 #include "daybook/core/reaction.h"
 #include "daybook/process/call.h"
 #include "daybook/process/internal/outbox/outbox_process.h"
+#include "daybook/process/internal/process_aggregate.h"
 #include "daybook/process/internal/step_code.h"
+#include "daybook/process/internal/todo_list.h"
 #include "daybook/process/internal/upcast_input.h"
-#include "daybook/process/process_aggregate.h"
-#include "daybook/process/todo_list.h"
 #include "daybook/projection/projector.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/partition.h"
@@ -250,4 +250,4 @@ class ProcessRunner {
 
 }  // namespace daybook::process
 
-#endif  // DAYBOOK_PROCESS_PROCESS_RUNNER_H_
+#endif  // DAYBOOK_PROCESS_INTERNAL_PROCESS_RUNNER_H_

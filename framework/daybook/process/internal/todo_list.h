@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_PROCESS_TODO_LIST_H_
-#define DAYBOOK_PROCESS_TODO_LIST_H_
+#ifndef DAYBOOK_PROCESS_INTERNAL_TODO_LIST_H_
+#define DAYBOOK_PROCESS_INTERNAL_TODO_LIST_H_
 
 #include <string>
 #include <string_view>
@@ -59,4 +59,4 @@ struct TodoList {
 
 }  // namespace daybook::process
 
-#endif  // DAYBOOK_PROCESS_TODO_LIST_H_
+#endif  // DAYBOOK_PROCESS_INTERNAL_TODO_LIST_H_

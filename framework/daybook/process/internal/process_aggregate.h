@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_PROCESS_PROCESS_AGGREGATE_H_
-#define DAYBOOK_PROCESS_PROCESS_AGGREGATE_H_
+#ifndef DAYBOOK_PROCESS_INTERNAL_PROCESS_AGGREGATE_H_
+#define DAYBOOK_PROCESS_INTERNAL_PROCESS_AGGREGATE_H_
 
 #include <string>
 #include <string_view>
@@ -160,4 +160,4 @@ struct ProcessAggregate {
 
 }  // namespace daybook::process
 
-#endif  // DAYBOOK_PROCESS_PROCESS_AGGREGATE_H_
+#endif  // DAYBOOK_PROCESS_INTERNAL_PROCESS_AGGREGATE_H_

@@ -18,7 +18,7 @@
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/capture/executor_sink.h"
 #include "daybook/capture/instance_gateway.h"
-#include "daybook/cdc/change_record.h"
+#include "daybook/cdc/internal/change_record.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 
 namespace daybook::bench {

@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/cdc/record_file.h"
+#include "daybook/cdc/internal/record_file.h"
 
 namespace daybook::bench {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "daybook/cdc/record.h"
+#include "daybook/cdc/internal/record.h"
 
 namespace daybook::bench {
 

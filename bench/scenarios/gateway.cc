@@ -9,8 +9,8 @@
 #include "daybook/base/internal/check.h"
 #include "daybook/capture/executor_sink.h"
 #include "daybook/capture/instance_gateway.h"
-#include "daybook/cdc/change_record.h"
-#include "daybook/cdc/record_file.h"
+#include "daybook/cdc/internal/change_record.h"
+#include "daybook/cdc/internal/record_file.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "scenarios/scenarios.h"
 

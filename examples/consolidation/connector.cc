@@ -16,7 +16,7 @@
 #include "consolidation/plan.h"
 #include "consolidation/schema.h"
 #include "daybook/base/status.h"
-#include "daybook/cdc/connector_settings.h"
+#include "daybook/cdc/internal/connector_settings.h"
 
 namespace tables {
 namespace {

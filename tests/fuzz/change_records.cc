@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/cdc/change_record.h"
-#include "daybook/cdc/record_file.h"
+#include "daybook/cdc/internal/change_record.h"
+#include "daybook/cdc/internal/record_file.h"
 #include "daybook/cdc/tests/change_maker.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/parsers.h"

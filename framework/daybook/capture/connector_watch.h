@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/capture/database.h"
-#include "daybook/cdc/connector_settings.h"
+#include "daybook/cdc/internal/connector_settings.h"
 
 namespace daybook::capture {
 

@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/cdc/aggregate_mapping.h"
-#include "daybook/cdc/command_sink.h"
+#include "daybook/cdc/internal/command_sink.h"
 #include "daybook/cdc/table_schema.h"
 
 namespace daybook::capture {

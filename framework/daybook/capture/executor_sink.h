@@ -8,7 +8,7 @@
 #include "daybook/bus/internal/command_router.h"
 #include "daybook/capture/database.h"
 #include "daybook/capture/transaction_traces.h"
-#include "daybook/cdc/command_sink.h"
+#include "daybook/cdc/internal/command_sink.h"
 
 namespace daybook::capture {
 

@@ -19,7 +19,7 @@
 #include "daybook/capture/executor_sink.h"
 #include "daybook/capture/instance_gateway.h"
 #include "daybook/capture/internal/log_lineage.h"
-#include "daybook/cdc/record_file.h"
+#include "daybook/cdc/internal/record_file.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 

@@ -12,7 +12,7 @@
 #include "daybook/app/data_directory.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/capture/live_gateway.h"
-#include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/gateway.h"
 #include "daybook/observe/metrics.h"
 
 namespace daybook::capture {

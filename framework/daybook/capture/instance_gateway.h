@@ -11,9 +11,9 @@
 #include "absl/status/statusor.h"
 #include "daybook/base/clock.h"
 #include "daybook/capture/database.h"
-#include "daybook/cdc/command_sink.h"
-#include "daybook/cdc/gateway.h"
-#include "daybook/cdc/record_file.h"
+#include "daybook/cdc/internal/command_sink.h"
+#include "daybook/cdc/internal/gateway.h"
+#include "daybook/cdc/internal/record_file.h"
 #include "daybook/store/key_value.h"
 
 namespace daybook::capture {

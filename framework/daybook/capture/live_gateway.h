@@ -17,8 +17,8 @@
 #include "daybook/bus/internal/bus.h"
 #include "daybook/capture/connector_watch.h"
 #include "daybook/capture/database.h"
-#include "daybook/cdc/command_sink.h"
-#include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/command_sink.h"
+#include "daybook/cdc/internal/gateway.h"
 #include "daybook/store/key_value.h"
 #include "daybook/store/rocks/internal/rocks_checkpoint.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/gateway.h"
 
 namespace daybook::capture {
 

@@ -9,8 +9,8 @@
 #include "daybook/bus/internal/command_record.h"
 #include "daybook/bus/internal/record.h"
 #include "daybook/capture/database.h"
-#include "daybook/cdc/command_sink.h"
-#include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/command_sink.h"
+#include "daybook/cdc/internal/gateway.h"
 
 namespace daybook::capture {
 

@@ -12,7 +12,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/capture/database.h"
-#include "daybook/cdc/command_sink.h"
+#include "daybook/cdc/internal/command_sink.h"
 
 namespace daybook::capture {
 

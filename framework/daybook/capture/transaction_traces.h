@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "daybook/cdc/command_sink.h"
+#include "daybook/cdc/internal/command_sink.h"
 
 namespace daybook::capture {
 

@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/base/strings.h"
-#include "daybook/cdc/value.h"
+#include "daybook/cdc/internal/value.h"
 
 namespace daybook::cdc {
 

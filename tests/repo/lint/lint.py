@@ -37,7 +37,7 @@ ALLOWED = [
     ("mutex", "framework/daybook/base/internal/wait.h", "its timeout must follow the monotonic clock"),
     ("example_words", "framework/daybook/app/identifiers.h", "the default of a released struct must stay"),
     ("raw_id", "framework/daybook/cdc/*.h", "Kafka's partitions are not ours, and are signed 32-bit numbers there"),
-    ("regex", "framework/daybook/cdc/connector_settings.cc", "an operator's patterns, on names of at most 127 bytes"),
+    ("regex", "framework/daybook/cdc/internal/connector_settings.cc", "an operator's patterns, on names of at most 127 bytes"),
     ("getenv", "tests/system/random/service/*", "it is configured before any flag is parsed"),
     ("sleep", "tests/system/random/service/machine.cc", "it polls memory that another process writes"),
     ("sys_path", "tests/start.py", "it finds the repository for the tests that CTest starts"),

@@ -6,7 +6,7 @@
 
 #include "beneficiary/capture/bos.h"
 #include "daybook/base/tests/files.h"
-#include "daybook/cdc/connector_settings.h"
+#include "daybook/cdc/internal/connector_settings.h"
 
 namespace beneficiary {
 namespace {

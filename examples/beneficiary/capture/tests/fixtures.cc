@@ -11,7 +11,7 @@
 #include "beneficiary/capture/bos_tables.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/base/status.h"
-#include "daybook/cdc/record_file.h"
+#include "daybook/cdc/internal/record_file.h"
 #include "daybook/testing/data_fault.h"
 
 namespace daybook::cdc_test {

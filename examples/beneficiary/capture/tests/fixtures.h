@@ -14,9 +14,9 @@
 #include "beneficiary/capture/bos_mapping.h"
 #include "beneficiary/commands/v1/commands.pb.h"
 #include "daybook/base/clock.h"
-#include "daybook/cdc/command_sink.h"
-#include "daybook/cdc/gateway.h"
-#include "daybook/cdc/record.h"
+#include "daybook/cdc/internal/command_sink.h"
+#include "daybook/cdc/internal/gateway.h"
+#include "daybook/cdc/internal/record.h"
 #include "daybook/store/key_value.h"
 
 namespace daybook::cdc_test {

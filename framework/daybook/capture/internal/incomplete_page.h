@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/gateway.h"
 #include "daybook/http/router.h"
 
 namespace daybook::capture::internal {

@@ -23,7 +23,7 @@
 #include "daybook/capture/live_gateway.h"
 #include "daybook/capture/output_records.h"
 #include "daybook/capture/topic_publisher.h"
-#include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/gateway.h"
 #include "daybook/store/key_value.h"
 #include "daybook/store/rocks/internal/rocks_checkpoint.h"
 

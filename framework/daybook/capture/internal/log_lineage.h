@@ -3,7 +3,7 @@
 
 #include "absl/status/status.h"
 #include "daybook/app/engine.h"
-#include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/gateway.h"
 #include "daybook/store/key_value.h"
 
 namespace daybook::capture::internal {

@@ -14,7 +14,7 @@
 #include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/capture/internal/avro_records.h"
 #include "daybook/capture/tests/parcel_database.h"
-#include "daybook/cdc/change_record.h"
+#include "daybook/cdc/internal/change_record.h"
 #include "daybook/http/server.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/testing/eventually.h"

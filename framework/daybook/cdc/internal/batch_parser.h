@@ -10,8 +10,8 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/cdc/change_record.h"
-#include "daybook/cdc/record.h"
+#include "daybook/cdc/internal/change_record.h"
+#include "daybook/cdc/internal/record.h"
 
 namespace daybook::cdc::internal {
 

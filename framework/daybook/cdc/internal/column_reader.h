@@ -11,8 +11,8 @@
 #include "absl/status/statusor.h"
 #include "daybook/base/strings.h"
 #include "daybook/cdc/internal/column_text.h"
+#include "daybook/cdc/internal/value.h"
 #include "daybook/cdc/table_schema.h"
-#include "daybook/cdc/value.h"
 
 namespace daybook::cdc::internal {
 

@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "daybook/base/strings.h"
-#include "daybook/cdc/value.h"
+#include "daybook/cdc/internal/value.h"
 
 namespace daybook::cdc::internal {
 namespace {

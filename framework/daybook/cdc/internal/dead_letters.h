@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "daybook/cdc/command_sink.h"
-#include "daybook/cdc/record.h"
+#include "daybook/cdc/internal/command_sink.h"
+#include "daybook/cdc/internal/record.h"
 #include "daybook/core/timestamp.h"
 
 namespace daybook::cdc::internal {

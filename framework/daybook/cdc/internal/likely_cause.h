@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "daybook/cdc/record.h"
+#include "daybook/cdc/internal/record.h"
 #include "daybook/cdc/table_schema.h"
 
 namespace daybook::cdc::internal {

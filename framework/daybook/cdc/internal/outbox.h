@@ -14,7 +14,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
-#include "daybook/cdc/command_sink.h"
+#include "daybook/cdc/internal/command_sink.h"
 #include "daybook/cdc/internal/dead_letters.h"
 #include "daybook/store/key_value.h"
 

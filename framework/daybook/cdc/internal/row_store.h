@@ -13,8 +13,8 @@
 #include "daybook/base/strings.h"
 #include "daybook/cdc/aggregate_mapping.h"
 #include "daybook/cdc/internal/frontier.h"
+#include "daybook/cdc/internal/value.h"
 #include "daybook/cdc/table_schema.h"
-#include "daybook/cdc/value.h"
 #include "daybook/store/key_value.h"
 
 namespace daybook::cdc::internal {

@@ -15,8 +15,8 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "daybook/base/strings.h"
-#include "daybook/cdc/change_record.h"
-#include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/change_record.h"
+#include "daybook/cdc/internal/gateway.h"
 #include "daybook/cdc/table_schema.h"
 #include "daybook/store/key_value.h"
 

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/gateway.h"
 #include "daybook/cdc/internal/json_text.h"
-#include "daybook/cdc/record.h"
+#include "daybook/cdc/internal/record.h"
 #include "daybook/cdc/table_schema.h"
 #include "daybook/store/memory/memory_key_value.h"
 

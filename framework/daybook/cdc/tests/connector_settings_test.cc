@@ -1,4 +1,4 @@
-#include "daybook/cdc/connector_settings.h"
+#include "daybook/cdc/internal/connector_settings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "daybook/cdc/internal/batch_parser.h"
-#include "daybook/cdc/record_file.h"
+#include "daybook/cdc/internal/record_file.h"
 #include "daybook/cdc/tests/gateway_fixture.h"
 
 namespace daybook::cdc {

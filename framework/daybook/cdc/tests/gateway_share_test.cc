@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/gateway.h"
 #include "daybook/cdc/tests/change_maker.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/testing/temporary_directory.h"

@@ -1,4 +1,4 @@
-#include "daybook/cdc/record_file.h"
+#include "daybook/cdc/internal/record_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/cdc/change_record.h"
+#include "daybook/cdc/internal/change_record.h"
 #include "daybook/cdc/tests/gateway_fixture.h"
 
 namespace daybook::cdc {

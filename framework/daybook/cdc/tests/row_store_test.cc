@@ -13,9 +13,9 @@
 
 #include "absl/status/status.h"
 #include "daybook/cdc/internal/frontier.h"
+#include "daybook/cdc/internal/value.h"
 #include "daybook/cdc/table_schema.h"
 #include "daybook/cdc/tests/change_maker.h"
-#include "daybook/cdc/value.h"
 #include "daybook/store/key_value.h"
 #include "daybook/store/memory/memory_key_value.h"
 

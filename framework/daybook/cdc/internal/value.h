@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CDC_VALUE_H_
-#define DAYBOOK_CDC_VALUE_H_
+#ifndef DAYBOOK_CDC_INTERNAL_VALUE_H_
+#define DAYBOOK_CDC_INTERNAL_VALUE_H_
 
 #include <cstdint>
 #include <limits>
@@ -26,4 +26,4 @@ inline constexpr std::int64_t kInfinitePast = std::numeric_limits<std::int64_t>:
 
 }  // namespace daybook::cdc
 
-#endif  // DAYBOOK_CDC_VALUE_H_
+#endif  // DAYBOOK_CDC_INTERNAL_VALUE_H_

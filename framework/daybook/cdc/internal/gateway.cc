@@ -1,4 +1,4 @@
-#include "daybook/cdc/gateway.h"
+#include "daybook/cdc/internal/gateway.h"
 
 #include <algorithm>
 #include <tuple>

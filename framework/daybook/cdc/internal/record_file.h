@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CDC_RECORD_FILE_H_
-#define DAYBOOK_CDC_RECORD_FILE_H_
+#ifndef DAYBOOK_CDC_INTERNAL_RECORD_FILE_H_
+#define DAYBOOK_CDC_INTERNAL_RECORD_FILE_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/cdc/record.h"
+#include "daybook/cdc/internal/record.h"
 
 namespace daybook::cdc {
 
@@ -77,4 +77,4 @@ class RecordFile {
 
 }  // namespace daybook::cdc
 
-#endif  // DAYBOOK_CDC_RECORD_FILE_H_
+#endif  // DAYBOOK_CDC_INTERNAL_RECORD_FILE_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CDC_COMMAND_SINK_H_
-#define DAYBOOK_CDC_COMMAND_SINK_H_
+#ifndef DAYBOOK_CDC_INTERNAL_COMMAND_SINK_H_
+#define DAYBOOK_CDC_INTERNAL_COMMAND_SINK_H_
 
 #include <cstdint>
 #include <functional>
@@ -96,4 +96,4 @@ class CommandSink {
 
 }  // namespace daybook::cdc
 
-#endif  // DAYBOOK_CDC_COMMAND_SINK_H_
+#endif  // DAYBOOK_CDC_INTERNAL_COMMAND_SINK_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CDC_CONNECTOR_SETTINGS_H_
-#define DAYBOOK_CDC_CONNECTOR_SETTINGS_H_
+#ifndef DAYBOOK_CDC_INTERNAL_CONNECTOR_SETTINGS_H_
+#define DAYBOOK_CDC_INTERNAL_CONNECTOR_SETTINGS_H_
 
 #include <map>
 #include <span>
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "daybook/cdc/record.h"
+#include "daybook/cdc/internal/record.h"
 #include "daybook/cdc/table_schema.h"
 
 namespace daybook::cdc {
@@ -63,4 +63,4 @@ std::vector<std::string> LeftToTheWorker(const ConnectorConfiguration& configura
 
 }  // namespace daybook::cdc
 
-#endif  // DAYBOOK_CDC_CONNECTOR_SETTINGS_H_
+#endif  // DAYBOOK_CDC_INTERNAL_CONNECTOR_SETTINGS_H_

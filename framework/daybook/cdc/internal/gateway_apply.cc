@@ -5,7 +5,7 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/cdc/connector_settings.h"
+#include "daybook/cdc/internal/connector_settings.h"
 #include "daybook/cdc/internal/gateway_impl.h"
 
 namespace daybook::cdc {

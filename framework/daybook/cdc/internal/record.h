@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CDC_RECORD_H_
-#define DAYBOOK_CDC_RECORD_H_
+#ifndef DAYBOOK_CDC_INTERNAL_RECORD_H_
+#define DAYBOOK_CDC_INTERNAL_RECORD_H_
 
 #include <cstdint>
 #include <optional>
@@ -31,4 +31,4 @@ struct Record {
 
 }  // namespace daybook::cdc
 
-#endif  // DAYBOOK_CDC_RECORD_H_
+#endif  // DAYBOOK_CDC_INTERNAL_RECORD_H_

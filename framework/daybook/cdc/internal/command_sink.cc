@@ -1,4 +1,4 @@
-#include "daybook/cdc/command_sink.h"
+#include "daybook/cdc/internal/command_sink.h"
 
 namespace daybook::cdc {
 

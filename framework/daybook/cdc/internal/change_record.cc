@@ -1,4 +1,4 @@
-#include "daybook/cdc/change_record.h"
+#include "daybook/cdc/internal/change_record.h"
 
 #include <simdjson.h>
 

@@ -1,4 +1,4 @@
-#include "daybook/cdc/connector_settings.h"
+#include "daybook/cdc/internal/connector_settings.h"
 
 #include <simdjson.h>
 

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CDC_GATEWAY_H_
-#define DAYBOOK_CDC_GATEWAY_H_
+#ifndef DAYBOOK_CDC_INTERNAL_GATEWAY_H_
+#define DAYBOOK_CDC_INTERNAL_GATEWAY_H_
 
 #include <cstdint>
 #include <functional>
@@ -15,8 +15,8 @@
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/cdc/aggregate_mapping.h"
-#include "daybook/cdc/command_sink.h"
-#include "daybook/cdc/record.h"
+#include "daybook/cdc/internal/command_sink.h"
+#include "daybook/cdc/internal/record.h"
 #include "daybook/cdc/table_schema.h"
 #include "daybook/store/key_value.h"
 
@@ -296,4 +296,4 @@ class Gateway {
 
 }  // namespace daybook::cdc
 
-#endif  // DAYBOOK_CDC_GATEWAY_H_
+#endif  // DAYBOOK_CDC_INTERNAL_GATEWAY_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CDC_CHANGE_RECORD_H_
-#define DAYBOOK_CDC_CHANGE_RECORD_H_
+#ifndef DAYBOOK_CDC_INTERNAL_CHANGE_RECORD_H_
+#define DAYBOOK_CDC_INTERNAL_CHANGE_RECORD_H_
 
 #include <cstdint>
 #include <memory>
@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "daybook/cdc/record.h"
+#include "daybook/cdc/internal/record.h"
+#include "daybook/cdc/internal/value.h"
 #include "daybook/cdc/table_schema.h"
-#include "daybook/cdc/value.h"
 
 namespace daybook::cdc {
 
@@ -109,4 +109,4 @@ class ChangeParser {
 
 }  // namespace daybook::cdc
 
-#endif  // DAYBOOK_CDC_CHANGE_RECORD_H_
+#endif  // DAYBOOK_CDC_INTERNAL_CHANGE_RECORD_H_

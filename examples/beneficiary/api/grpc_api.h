@@ -9,7 +9,7 @@
 #include "beneficiary/api/service.h"
 #include "daybook/app/admission.h"
 #include "daybook/base/clock.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 
 namespace beneficiary::api {
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string_view>
 
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 #include "daybook/http/server.h"
 #include "daybook/observe/metrics.h"
 

@@ -12,7 +12,7 @@
 #include "daybook/app/admission.h"
 #include "daybook/app/edge_settings.h"
 #include "daybook/app/host.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 #include "daybook/http/router.h"
 #include "daybook/http/server.h"
 

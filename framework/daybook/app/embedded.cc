@@ -12,7 +12,7 @@
 #include "daybook/app/internal/startup/assembly.h"
 #include "daybook/app/internal/startup/listeners.h"
 #include "daybook/app/internal/startup/new_store.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 #include "daybook/observe/private_files.h"
 
 namespace daybook {

@@ -10,7 +10,7 @@
 #include "daybook/app/admission.h"
 #include "daybook/app/host.h"
 #include "daybook/app/settings.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 #include "daybook/http/router.h"
 #include "daybook/projection/projector.h"
 

@@ -19,7 +19,7 @@
 #include "daybook/forwarding/internal/protocol.h"
 #include "daybook/forwarding/internal/secret_check.h"
 #include "daybook/forwarding/internal/wire.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/v1/forwarding.grpc.pb.h"
 
 namespace daybook::forwarding {

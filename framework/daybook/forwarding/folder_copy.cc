@@ -11,7 +11,7 @@
 #include "daybook/forwarding/internal/channel.h"
 #include "daybook/forwarding/internal/log_name.h"
 #include "daybook/forwarding/internal/secret_check.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/v1/forwarding.grpc.pb.h"
 
 namespace daybook::forwarding {

@@ -22,8 +22,8 @@ if(gRPC_VERSION VERSION_GREATER_EQUAL 1.65)  # see internal/grpc_versions.h
   set(abseil_log absl::log_entry absl::log_globals absl::log_internal_globals absl::log_sink absl::log_sink_registry)
 endif()
 daybook_module(grpc
-  HEADERS named_methods.h server.h status.h unary_call.h
-  SOURCES host_server.cc named_methods.cc server.cc status.cc unary_call.cc internal/health_descriptor.cc
+  HEADERS internal/named_methods.h internal/server.h internal/status.h unary_call.h
+  SOURCES internal/host_server.cc internal/named_methods.cc internal/server.cc internal/status.cc unary_call.cc internal/health_descriptor.cc
           internal/byte_service.cc internal/call_limits.cc internal/call_queue.cc internal/connections.cc
           internal/decompression.cc internal/guarded_handler.cc internal/guarded_service.cc internal/health_service.cc
           internal/limited_handler.cc internal/listener.cc internal/queued_call.cc internal/served_methods.cc
@@ -35,7 +35,7 @@ target_include_directories(daybook_grpc SYSTEM PRIVATE
   $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>>)
 add_dependencies(daybook_grpc daybook_rpc_proto)
 # Linking this object adds reflection to every gRPC server of the program.
-set_source_files_properties(server.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(internal/server.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_grpc_test_proto GRPC ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto

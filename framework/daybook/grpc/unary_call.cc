@@ -9,7 +9,7 @@
 #include "daybook/base/log.h"
 #include "daybook/grpc/internal/metadata.h"
 #include "daybook/grpc/internal/queued_call.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 
 namespace daybook::rpc {
 

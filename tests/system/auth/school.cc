@@ -12,7 +12,7 @@
 #include "daybook/auth/oidc.h"
 #include "daybook/base/log.h"
 #include "daybook/erasure/sweep.h"
-#include "daybook/grpc/named_methods.h"
+#include "daybook/grpc/internal/named_methods.h"
 #include "daybook/projection/states.h"
 #include "daybook/subscriptions/listen.h"
 #include "daybook/subscriptions/serve.h"

@@ -11,7 +11,7 @@
 #include "daybook/app/conditions.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/grpc/unary_call.h"
 
 namespace beneficiary::api::internal {

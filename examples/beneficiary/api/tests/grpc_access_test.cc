@@ -19,8 +19,8 @@
 #include "beneficiary/api/tests/access_fixture.h"
 #include "beneficiary/api/v1/commands.grpc.pb.h"
 #include "beneficiary/api/v1/queries.grpc.pb.h"
-#include "daybook/grpc/server.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/server.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/testing/fake_clock.h"
 
 namespace beneficiary {

@@ -12,8 +12,8 @@
 #include "beneficiary/api/tests/overload_kit.h"
 #include "beneficiary/api/v1/commands.grpc.pb.h"
 #include "daybook/base/reason.h"
-#include "daybook/grpc/server.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/server.h"
+#include "daybook/grpc/internal/status.h"
 
 namespace beneficiary {
 namespace {

@@ -16,8 +16,8 @@
 #include "beneficiary/api/v1/queries.grpc.pb.h"
 #include "daybook/app/identifiers.h"
 #include "daybook/base/reason.h"
-#include "daybook/grpc/server.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/server.h"
+#include "daybook/grpc/internal/status.h"
 
 namespace beneficiary {
 namespace {

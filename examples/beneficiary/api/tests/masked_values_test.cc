@@ -15,7 +15,7 @@
 #include "beneficiary/api/grpc_api.h"
 #include "beneficiary/api/tests/access_fixture.h"
 #include "beneficiary/api/v1/queries.grpc.pb.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace beneficiary {

@@ -14,7 +14,7 @@
 #include "daybook/app/ports.h"
 #include "daybook/app/tests/owned_accounts.h"
 #include "daybook/base/reason.h"
-#include "daybook/grpc/named_methods.h"
+#include "daybook/grpc/internal/named_methods.h"
 #include "daybook/projection/states.h"
 #include "daybook/v1/operations.pb.h"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "daybook/app/extension.h"
-#include "daybook/grpc/named_methods.h"
+#include "daybook/grpc/internal/named_methods.h"
 
 namespace daybook::app {
 

@@ -19,7 +19,7 @@
 #include "access_test/v1/accounts.pb.h"
 #include "daybook/app/app.h"
 #include "daybook/app/tests/other_methods.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/projection/folding.h"
 #include "daybook/testing/eventually.h"

@@ -1,6 +1,6 @@
 #include "daybook/forwarding/internal/channel.h"
 
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 
 namespace daybook::forwarding {
 namespace {

@@ -15,7 +15,7 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 
 namespace daybook::forwarding {
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 
 namespace daybook::forwarding {
 namespace {

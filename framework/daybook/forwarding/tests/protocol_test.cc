@@ -14,7 +14,7 @@
 #include "daybook/forwarding/command_links.h"
 #include "daybook/forwarding/command_server.h"
 #include "daybook/forwarding/internal/wire.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/v1/forwarding.grpc.pb.h"

@@ -11,7 +11,7 @@
 #include <memory>
 #include <string>
 
-#include "daybook/grpc/named_methods.h"
+#include "daybook/grpc/internal/named_methods.h"
 
 namespace daybook::rpc::internal {
 

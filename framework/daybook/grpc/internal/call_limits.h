@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "daybook/base/internal/budget.h"
 #include "daybook/grpc/internal/connections.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 
 namespace daybook::rpc::internal {
 

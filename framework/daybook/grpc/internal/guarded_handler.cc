@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "daybook/grpc/internal/metadata.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 
 namespace daybook::rpc::internal {
 

@@ -10,7 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 
 namespace daybook::rpc::internal {
 

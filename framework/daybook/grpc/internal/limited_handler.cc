@@ -15,7 +15,7 @@
 #include "daybook/grpc/internal/grpc_versions.h"
 #include "daybook/grpc/internal/guarded_handler.h"
 #include "daybook/grpc/internal/metadata.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 
 namespace daybook::rpc::internal {
 namespace {

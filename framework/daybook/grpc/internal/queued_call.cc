@@ -7,7 +7,7 @@
 
 #include "daybook/base/status.h"
 #include "daybook/grpc/internal/metadata.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 
 namespace daybook::rpc::internal {
 namespace {

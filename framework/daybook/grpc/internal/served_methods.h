@@ -15,7 +15,7 @@
 #include "daybook/grpc/internal/call_queue.h"
 #include "daybook/grpc/internal/limited_handler.h"
 #include "daybook/grpc/internal/queued_call.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 
 namespace daybook::rpc::internal {
 

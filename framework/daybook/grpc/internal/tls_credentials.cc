@@ -18,7 +18,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/status.h"
 #include "daybook/grpc/internal/grpc_versions.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 
 namespace daybook::rpc::internal {
 namespace {

@@ -23,8 +23,8 @@
 #include "daybook/base/reason.h"
 #include "daybook/grpc/internal/byte_service.h"
 #include "daybook/grpc/internal/connections.h"
-#include "daybook/grpc/server.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/server.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/testing/eventually.h"
 
 namespace daybook::rpc::limits_test {

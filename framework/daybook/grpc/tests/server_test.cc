@@ -1,4 +1,4 @@
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 
 #include <daybook_test/v1/echo.grpc.pb.h>
 #include <daybook_test/v1/standard.pb.h>
@@ -18,7 +18,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/reason.h"
 #include "daybook/grpc/internal/guarded_service.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/grpc/unary_call.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/test_certificates.h"

@@ -1,4 +1,4 @@
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 
 #include <gmock/gmock.h>
 #include <grpcpp/support/status.h>

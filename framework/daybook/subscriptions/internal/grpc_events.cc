@@ -18,7 +18,7 @@
 #include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/grpc/internal/byte_service.h"
 #include "daybook/grpc/internal/metadata.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/subscriptions/internal/page_pace.h"
 #include "daybook/v1/subscriptions.pb.h"
 

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 #include "daybook/subscriptions/internal/hub.h"
 
 namespace daybook::subscriptions::internal {

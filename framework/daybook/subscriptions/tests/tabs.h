@@ -15,7 +15,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/testing/temporary_directory.h"

@@ -19,7 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/identifiers.h"
 #include "daybook/app/tests/parcel.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/v1/operations.pb.h"

@@ -14,7 +14,7 @@
 #include "daybook/app/identifiers.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/base/reason.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/testing/eventually.h"

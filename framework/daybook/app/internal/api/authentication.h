@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/admission.h"
 #include "daybook/app/internal/service_parts.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 #include "daybook/http/router.h"
 
 namespace daybook::app::internal {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "daybook/app/internal/api/api.h"
-#include "daybook/grpc/named_methods.h"
+#include "daybook/grpc/internal/named_methods.h"
 
 namespace daybook::app::internal {
 

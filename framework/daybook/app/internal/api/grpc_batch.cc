@@ -17,7 +17,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 #include "daybook/runtime/command_batch.h"
 #include "daybook/v1/operations.pb.h"
 

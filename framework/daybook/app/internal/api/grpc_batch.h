@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "daybook/app/internal/api/api.h"
-#include "daybook/grpc/named_methods.h"
+#include "daybook/grpc/internal/named_methods.h"
 
 namespace daybook::app::internal {
 

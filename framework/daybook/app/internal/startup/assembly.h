@@ -15,7 +15,7 @@
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
 #include "daybook/app/lag_board.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 #include "daybook/http/router.h"
 
 // The steps that every program takes to serve an engine, whether or not it holds the log.

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_GRPC_STATUS_H_
-#define DAYBOOK_GRPC_STATUS_H_
+#ifndef DAYBOOK_GRPC_INTERNAL_STATUS_H_
+#define DAYBOOK_GRPC_INTERNAL_STATUS_H_
 
 #include <map>
 #include <optional>
@@ -62,4 +62,4 @@ std::string JsonPointer(std::string_view field_path);
 
 }  // namespace daybook::rpc
 
-#endif  // DAYBOOK_GRPC_STATUS_H_
+#endif  // DAYBOOK_GRPC_INTERNAL_STATUS_H_

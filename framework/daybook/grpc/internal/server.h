@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_GRPC_SERVER_H_
-#define DAYBOOK_GRPC_SERVER_H_
+#ifndef DAYBOOK_GRPC_INTERNAL_SERVER_H_
+#define DAYBOOK_GRPC_INTERNAL_SERVER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -134,4 +134,4 @@ absl::StatusOr<std::shared_ptr<::grpc::ChannelCredentials>> RenewedChannelCreden
 }  // namespace internal
 }  // namespace daybook::rpc
 
-#endif  // DAYBOOK_GRPC_SERVER_H_
+#endif  // DAYBOOK_GRPC_INTERNAL_SERVER_H_

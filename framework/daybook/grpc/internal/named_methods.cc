@@ -1,4 +1,4 @@
-#include "daybook/grpc/named_methods.h"
+#include "daybook/grpc/internal/named_methods.h"
 
 #include <grpcpp/grpcpp.h>
 

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_GRPC_NAMED_METHODS_H_
-#define DAYBOOK_GRPC_NAMED_METHODS_H_
+#ifndef DAYBOOK_GRPC_INTERNAL_NAMED_METHODS_H_
+#define DAYBOOK_GRPC_INTERNAL_NAMED_METHODS_H_
 
 #include <functional>
 #include <memory>
@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 #include "daybook/grpc/unary_call.h"
 
 namespace grpc {
@@ -66,4 +66,4 @@ class NamedMethods {
 
 }  // namespace daybook::rpc
 
-#endif  // DAYBOOK_GRPC_NAMED_METHODS_H_
+#endif  // DAYBOOK_GRPC_INTERNAL_NAMED_METHODS_H_

@@ -1,4 +1,4 @@
-#include "daybook/grpc/status.h"
+#include "daybook/grpc/internal/status.h"
 
 #include <google/protobuf/any.pb.h>
 #include <google/protobuf/unknown_field_set.h>

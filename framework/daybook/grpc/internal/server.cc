@@ -1,4 +1,4 @@
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 
 #include <grpc/grpc.h>
 #include <grpcpp/ext/proto_server_reflection_plugin.h>

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "daybook/base/log.h"
-#include "daybook/grpc/server.h"
+#include "daybook/grpc/internal/server.h"
 
 namespace daybook::rpc::internal {
 namespace {

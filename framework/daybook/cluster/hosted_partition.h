@@ -10,7 +10,7 @@
 #include "daybook/cluster/follower.h"
 #include "daybook/cluster/journal_rules.h"
 #include "daybook/core/strong.h"
-#include "daybook/forwarding/copy_state.h"
+#include "daybook/forwarding/internal/copy_state.h"
 #include "daybook/runtime/internal/forwarding_partition.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"

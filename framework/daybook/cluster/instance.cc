@@ -33,7 +33,7 @@
 #include "daybook/cluster/internal/replica_source.h"
 #include "daybook/cluster/internal/watched_producer.h"
 #include "daybook/cluster/journal_owner.h"
-#include "daybook/forwarding/remote_copy.h"
+#include "daybook/forwarding/internal/remote_copy.h"
 #include "daybook/runtime/internal/forwarding_partition.h"
 #include "daybook/runtime/internal/partition_set.h"
 

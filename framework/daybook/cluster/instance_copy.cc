@@ -19,7 +19,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/cluster/internal/copier.h"
-#include "daybook/forwarding/folder_copy.h"
+#include "daybook/forwarding/internal/folder_copy.h"
 #include "daybook/store/internal/data_layout.h"
 
 namespace daybook::cluster {

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/core/timestamp.h"
-#include "daybook/forwarding/copy_state.h"
+#include "daybook/forwarding/internal/copy_state.h"
 
 namespace daybook::topics {
 

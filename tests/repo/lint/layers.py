@@ -199,11 +199,11 @@ RELEASED_INTERNAL_MEMBERS = {
         "Peers", "Connect", "AskPeerForAll", "HasArrivedAtPeer", "FindIndex", "is_being_replayed",
     ],
     "daybook/core/context.h": ["parts"],
-    "daybook/forwarding/command_links.h": ["name_log", "Describe", "ExchangeReports", "Fetch", "Ask", "Reconnect"],
-    "daybook/forwarding/command_server.h": [
+    "daybook/forwarding/internal/command_links.h": ["name_log", "Describe", "ExchangeReports", "Fetch", "Ask", "Reconnect"],
+    "daybook/forwarding/internal/command_server.h": [
         "describe", "schemas", "check_log", "exchange_reports", "read_logs", "respond",
     ],
-    "daybook/forwarding/folder_copy.h": ["terms"],
+    "daybook/forwarding/internal/folder_copy.h": ["terms"],
     "daybook/postgres/database.h": ["Declare"],
     "daybook/process/internal/process_runner.h": ["AddOutbox"],
     "daybook/process/saga.h": ["SagaDefinition"],

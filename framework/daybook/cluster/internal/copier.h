@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/cluster/instance_copy.h"
-#include "daybook/forwarding/folder_copy.h"
+#include "daybook/forwarding/internal/folder_copy.h"
 
 namespace daybook::cluster::internal {
 

@@ -17,7 +17,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/rising_clock.h"
 #include "daybook/base/internal/wait.h"
-#include "daybook/forwarding/remote_copy.h"
+#include "daybook/forwarding/internal/remote_copy.h"
 #include "daybook/v1/forwarding.pb.h"
 
 namespace daybook::cluster::internal {

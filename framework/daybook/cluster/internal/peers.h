@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/forwarding/command_links.h"
+#include "daybook/forwarding/internal/command_links.h"
 #include "daybook/v1/forwarding.pb.h"
 
 namespace daybook::cluster::internal {

@@ -19,7 +19,7 @@
 #include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/instance.h"
 #include "daybook/cluster/journal_topic.h"
-#include "daybook/forwarding/folder_copy.h"
+#include "daybook/forwarding/internal/folder_copy.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/store/rocks/internal/rocks_checkpoint.h"

@@ -9,7 +9,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/forwarding/folder_copy.h"
+#include "daybook/forwarding/internal/folder_copy.h"
 #include "daybook/forwarding/internal/log_name.h"
 #include "daybook/v1/forwarding.grpc.pb.h"
 

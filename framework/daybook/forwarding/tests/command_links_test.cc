@@ -1,4 +1,4 @@
-#include "daybook/forwarding/command_links.h"
+#include "daybook/forwarding/internal/command_links.h"
 
 #include <gtest/gtest.h>
 
@@ -10,8 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
 #include "daybook/base/reason.h"
-#include "daybook/forwarding/command_server.h"
-#include "daybook/forwarding/folder_copy.h"
+#include "daybook/forwarding/internal/command_server.h"
+#include "daybook/forwarding/internal/folder_copy.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/testing/eventually.h"

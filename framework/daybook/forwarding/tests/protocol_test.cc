@@ -11,8 +11,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
-#include "daybook/forwarding/command_links.h"
-#include "daybook/forwarding/command_server.h"
+#include "daybook/forwarding/internal/command_links.h"
+#include "daybook/forwarding/internal/command_server.h"
 #include "daybook/forwarding/internal/wire.h"
 #include "daybook/grpc/internal/status.h"
 #include "daybook/runtime/partition.h"

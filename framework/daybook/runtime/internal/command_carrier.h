@@ -18,7 +18,7 @@ struct CommandMessage {
   CommandOptions options;  // without `admits` and `input`, which cannot travel
 };
 
-// Takes commands to other instances (forwarding/command_links.h).
+// Takes commands to other instances (forwarding/internal/command_links.h).
 //
 // Thread safety: every method from any thread.
 class CommandCarrier {

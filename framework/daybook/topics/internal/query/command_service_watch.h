@@ -17,7 +17,7 @@
 #include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/core/uuid.h"
-#include "daybook/forwarding/command_links.h"
+#include "daybook/forwarding/internal/command_links.h"
 #include "daybook/store/event_store.h"
 #include "daybook/store/internal/history.h"
 #include "daybook/topics/internal/query/followed_history.h"

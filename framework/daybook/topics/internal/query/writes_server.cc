@@ -13,7 +13,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/forwarding/command_server.h"
+#include "daybook/forwarding/internal/command_server.h"
 #include "daybook/store/internal/history.h"
 #include "daybook/v1/forwarding.pb.h"
 

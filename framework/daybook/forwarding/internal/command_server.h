@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_FORWARDING_COMMAND_SERVER_H_
-#define DAYBOOK_FORWARDING_COMMAND_SERVER_H_
+#ifndef DAYBOOK_FORWARDING_INTERNAL_COMMAND_SERVER_H_
+#define DAYBOOK_FORWARDING_INTERNAL_COMMAND_SERVER_H_
 
 #include <functional>
 #include <memory>
@@ -14,8 +14,8 @@
 #include "daybook/base/internal/tls.h"
 #include "daybook/bus/internal/command_router.h"
 #include "daybook/core/strong.h"
-#include "daybook/forwarding/copy_state.h"
-#include "daybook/forwarding/folder_copy.h"
+#include "daybook/forwarding/internal/copy_state.h"
+#include "daybook/forwarding/internal/folder_copy.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 
@@ -91,4 +91,4 @@ class CommandServer {
 
 }  // namespace daybook::forwarding
 
-#endif  // DAYBOOK_FORWARDING_COMMAND_SERVER_H_
+#endif  // DAYBOOK_FORWARDING_INTERNAL_COMMAND_SERVER_H_

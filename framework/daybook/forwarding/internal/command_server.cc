@@ -1,4 +1,4 @@
-#include "daybook/forwarding/command_server.h"
+#include "daybook/forwarding/internal/command_server.h"
 
 #include <grpcpp/grpcpp.h>
 

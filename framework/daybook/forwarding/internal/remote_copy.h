@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_FORWARDING_REMOTE_COPY_H_
-#define DAYBOOK_FORWARDING_REMOTE_COPY_H_
+#ifndef DAYBOOK_FORWARDING_INTERNAL_REMOTE_COPY_H_
+#define DAYBOOK_FORWARDING_INTERNAL_REMOTE_COPY_H_
 
 #include <functional>
 #include <memory>
@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/core/strong.h"
-#include "daybook/forwarding/command_links.h"
+#include "daybook/forwarding/internal/command_links.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::forwarding {
@@ -74,4 +74,4 @@ class RemoteCopy final : public store::EventStore {
 
 }  // namespace daybook::forwarding
 
-#endif  // DAYBOOK_FORWARDING_REMOTE_COPY_H_
+#endif  // DAYBOOK_FORWARDING_INTERNAL_REMOTE_COPY_H_

@@ -1,4 +1,4 @@
-#include "daybook/forwarding/folder_copy.h"
+#include "daybook/forwarding/internal/folder_copy.h"
 
 #include <grpc/support/time.h>
 #include <grpcpp/grpcpp.h>

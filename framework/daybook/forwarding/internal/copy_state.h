@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_FORWARDING_COPY_STATE_H_
-#define DAYBOOK_FORWARDING_COPY_STATE_H_
+#ifndef DAYBOOK_FORWARDING_INTERNAL_COPY_STATE_H_
+#define DAYBOOK_FORWARDING_INTERNAL_COPY_STATE_H_
 
 #include <cstdint>
 
@@ -22,4 +22,4 @@ struct CopyState {
 
 }  // namespace daybook::forwarding
 
-#endif  // DAYBOOK_FORWARDING_COPY_STATE_H_
+#endif  // DAYBOOK_FORWARDING_INTERNAL_COPY_STATE_H_

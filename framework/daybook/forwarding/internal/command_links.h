@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_FORWARDING_COMMAND_LINKS_H_
-#define DAYBOOK_FORWARDING_COMMAND_LINKS_H_
+#ifndef DAYBOOK_FORWARDING_INTERNAL_COMMAND_LINKS_H_
+#define DAYBOOK_FORWARDING_INTERNAL_COMMAND_LINKS_H_
 
 #include <cstdint>
 #include <functional>
@@ -17,7 +17,7 @@
 #include "daybook/base/internal/peer_secret.h"
 #include "daybook/base/internal/rising_clock.h"
 #include "daybook/base/internal/tls.h"
-#include "daybook/forwarding/copy_state.h"
+#include "daybook/forwarding/internal/copy_state.h"
 #include "daybook/runtime/internal/command_carrier.h"
 
 namespace daybook::v1 {
@@ -111,4 +111,4 @@ class CommandLinks final : public runtime::CommandCarrier {
 
 }  // namespace daybook::forwarding
 
-#endif  // DAYBOOK_FORWARDING_COMMAND_LINKS_H_
+#endif  // DAYBOOK_FORWARDING_INTERNAL_COMMAND_LINKS_H_

@@ -1,4 +1,4 @@
-#include "daybook/forwarding/remote_copy.h"
+#include "daybook/forwarding/internal/remote_copy.h"
 
 #include <cstdint>
 

@@ -1,4 +1,4 @@
-#include "daybook/forwarding/command_links.h"
+#include "daybook/forwarding/internal/command_links.h"
 
 #include <grpcpp/grpcpp.h>
 

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_FORWARDING_FOLDER_COPY_H_
-#define DAYBOOK_FORWARDING_FOLDER_COPY_H_
+#ifndef DAYBOOK_FORWARDING_INTERNAL_FOLDER_COPY_H_
+#define DAYBOOK_FORWARDING_INTERNAL_FOLDER_COPY_H_
 
 #include <cstdint>
 #include <functional>
@@ -56,4 +56,4 @@ absl::Status CopyFolder(const FolderCopyOptions& options,
 
 }  // namespace daybook::forwarding
 
-#endif  // DAYBOOK_FORWARDING_FOLDER_COPY_H_
+#endif  // DAYBOOK_FORWARDING_INTERNAL_FOLDER_COPY_H_

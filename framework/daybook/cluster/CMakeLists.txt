@@ -1,13 +1,13 @@
 # The clustered engine: several instances of a service share one log, which Kafka keeps.
 daybook_module(cluster
-  HEADERS copy_range.h follower.h hosted_partition.h instance.h instance_copy.h internal/journal_writer.h
-          journal_batch.h journal_commit_point.h journal_owner.h journal_place.h journal_record.h journal_rules.h
-          journal_topic.h member.h moving_copy.h moving_store.h owner_watch.h replica.h
-  SOURCES copy_range.cc follower.cc instance.cc instance_copy.cc internal/foresee.cc internal/joint_consumer.cc
+  HEADERS internal/copy_range.h internal/follower.h internal/hosted_partition.h internal/instance.h internal/instance_copy.h internal/journal_writer.h
+          internal/journal_batch.h internal/journal_commit_point.h internal/journal_owner.h internal/journal_place.h internal/journal_record.h internal/journal_rules.h
+          internal/journal_topic.h internal/member.h internal/moving_copy.h internal/moving_store.h internal/owner_watch.h internal/replica.h
+  SOURCES internal/copy_range.cc internal/follower.cc internal/instance.cc internal/instance_copy.cc internal/foresee.cc internal/joint_consumer.cc
           internal/journal_checks.cc internal/journal_survey.cc internal/journal_watch.cc
-          internal/journal_writer.cc journal_batch.cc journal_commit_point.cc journal_owner.cc journal_place.cc
-          journal_record.cc journal_rules.cc journal_topic.cc member.cc moving_copy.cc moving_store.cc owner_watch.cc
-          replica.cc internal/replica_checks.cc internal/announced_address.cc internal/candidacy.cc internal/fitness.cc
+          internal/journal_writer.cc internal/journal_batch.cc internal/journal_commit_point.cc internal/journal_owner.cc internal/journal_place.cc
+          internal/journal_record.cc internal/journal_rules.cc internal/journal_topic.cc internal/member.cc internal/moving_copy.cc internal/moving_store.cc internal/owner_watch.cc
+          internal/replica.cc internal/replica_checks.cc internal/announced_address.cc internal/candidacy.cc internal/fitness.cc
           internal/known_terms.cc internal/peers.cc internal/watched_producer.cc
           internal/log_server.cc internal/moving_readers.cc internal/peer_logs.cc
           internal/copier.cc internal/duties.cc internal/placement.cc internal/placer.cc
@@ -23,9 +23,9 @@ endif()
 
 # What needs the stores on disk: a journal from a data directory.
 daybook_module(cluster_data
-  HEADERS journal_import.h
+  HEADERS internal/journal_import.h
   SOURCES internal/import_history.cc internal/import_target.cc internal/merged_logs.cc internal/split_plan.cc
-          internal/branch_choice.cc journal_import.cc
+          internal/branch_choice.cc internal/journal_import.cc
   PUBLIC daybook::cluster daybook::rocks
   PRIVATE daybook::bus_runtime daybook::codec daybook::proto protobuf::libprotobuf)
 

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/cluster/journal_import.h"
+#include "daybook/cluster/internal/journal_import.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/topics/copy_folders.h"

@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/instance.h"
 #include "daybook/core/timestamp.h"
 #include "daybook/forwarding/internal/copy_state.h"
 

@@ -194,8 +194,8 @@ RELEASED_INTERNAL_MEMBERS = {
     "daybook/app/pipeline.h": ["Submit", "ExecuteWith", "CheckCaughtUp", "GuardOf"],
     "daybook/app/settings.h": ["roles"],
     "daybook/bus/internal/event_publisher.h": ["StartAs"],
-    "daybook/cluster/instance.h": ["respond", "RequestPause", "WatchTodoLists", "NameLog", "Ask"],
-    "daybook/cluster/moving_store.h": [
+    "daybook/cluster/internal/instance.h": ["respond", "RequestPause", "WatchTodoLists", "NameLog", "Ask"],
+    "daybook/cluster/internal/moving_store.h": [
         "Peers", "Connect", "AskPeerForAll", "HasArrivedAtPeer", "FindIndex", "is_being_replayed",
     ],
     "daybook/core/context.h": ["parts"],

@@ -8,7 +8,7 @@
 #include "beneficiary/processes/aggregates.h"
 #include "beneficiary/processes/topics.h"
 #include "daybook/app/app.h"
-#include "daybook/cluster/journal_topic.h"
+#include "daybook/cluster/internal/journal_topic.h"
 #include "daybook/topics/tests/topic_service.h"
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/descriptor.pb.h"

@@ -1,5 +1,5 @@
 // Reads a journal from outside, and says what counts in it. It has the rules of the journal's readers once more, in
-// fewer words, so that a mistake in cluster/journal_rules.cc shows.
+// fewer words, so that a mistake in cluster/internal/journal_rules.cc shows.
 //
 // usage: journal_witness BROKERS TOPIC
 //
@@ -17,8 +17,8 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/bus/kafka/kafka_bus.h"
-#include "daybook/cluster/journal_batch.h"
-#include "daybook/cluster/journal_record.h"
+#include "daybook/cluster/internal/journal_batch.h"
+#include "daybook/cluster/internal/journal_record.h"
 #include "tests/system/cluster/log_digest.h"
 
 namespace daybook::cluster {

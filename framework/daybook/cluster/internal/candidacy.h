@@ -16,12 +16,12 @@
 #include "absl/time/time.h"
 #include "daybook/bus/internal/admin.h"
 #include "daybook/bus/internal/membership.h"
-#include "daybook/cluster/hosted_partition.h"
 #include "daybook/cluster/internal/fitness.h"
+#include "daybook/cluster/internal/hosted_partition.h"
 #include "daybook/cluster/internal/journal_watch.h"
+#include "daybook/cluster/internal/member.h"
 #include "daybook/cluster/internal/peers.h"
 #include "daybook/cluster/internal/watched_producer.h"
-#include "daybook/cluster/member.h"
 
 namespace daybook::cluster::internal {
 

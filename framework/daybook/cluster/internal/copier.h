@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/bus/internal/bus.h"
-#include "daybook/cluster/instance_copy.h"
+#include "daybook/cluster/internal/instance_copy.h"
 #include "daybook/forwarding/internal/folder_copy.h"
 
 namespace daybook::cluster::internal {

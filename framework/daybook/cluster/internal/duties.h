@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/instance.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 #include "daybook/v1/forwarding.pb.h"

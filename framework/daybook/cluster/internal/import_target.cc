@@ -9,7 +9,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/cluster/journal_record.h"
+#include "daybook/cluster/internal/journal_record.h"
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/core/stream_id.h"

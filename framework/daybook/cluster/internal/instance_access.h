@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/instance.h"
 #include "daybook/runtime/internal/leader_work.h"
 
 namespace daybook::cluster::internal {

@@ -9,7 +9,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/bus/internal/retention.h"
 #include "daybook/bus/internal/topic_setup.h"
-#include "daybook/cluster/journal_topic.h"
+#include "daybook/cluster/internal/journal_topic.h"
 
 namespace daybook::cluster::internal {
 namespace {

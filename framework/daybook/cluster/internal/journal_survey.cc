@@ -14,11 +14,11 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/cluster/internal/journal_batch.h"
 #include "daybook/cluster/internal/journal_checks.h"
+#include "daybook/cluster/internal/journal_record.h"
+#include "daybook/cluster/internal/journal_rules.h"
 #include "daybook/cluster/internal/journal_writer.h"
-#include "daybook/cluster/journal_batch.h"
-#include "daybook/cluster/journal_record.h"
-#include "daybook/cluster/journal_rules.h"
 #include "daybook/store/internal/history.h"
 
 namespace daybook::cluster::internal {

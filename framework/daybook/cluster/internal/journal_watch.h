@@ -17,7 +17,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/bus/internal/bus.h"
-#include "daybook/cluster/hosted_partition.h"
+#include "daybook/cluster/internal/hosted_partition.h"
 
 namespace daybook::cluster::internal {
 

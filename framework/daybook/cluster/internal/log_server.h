@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "daybook/base/clock.h"
-#include "daybook/cluster/hosted_partition.h"
-#include "daybook/cluster/moving_store.h"
+#include "daybook/cluster/internal/hosted_partition.h"
+#include "daybook/cluster/internal/moving_store.h"
 #include "daybook/store/internal/history.h"
 #include "daybook/v1/forwarding.pb.h"
 

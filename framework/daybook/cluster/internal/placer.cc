@@ -10,7 +10,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/cluster/copy_range.h"
+#include "daybook/cluster/internal/copy_range.h"
 
 namespace daybook::cluster::internal {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "daybook/cluster/journal_import.h"
+#include "daybook/cluster/internal/journal_import.h"
 
 namespace daybook::cluster::internal {
 

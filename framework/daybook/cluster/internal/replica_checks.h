@@ -10,8 +10,8 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/periodic_task.h"
-#include "daybook/cluster/hosted_partition.h"
-#include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/hosted_partition.h"
+#include "daybook/cluster/internal/instance.h"
 #include "daybook/core/strong.h"
 
 namespace daybook::cluster::internal {

@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/instance.h"
 #include "daybook/cluster/internal/known_terms.h"
 #include "daybook/cluster/internal/peers.h"
 #include "daybook/cluster/internal/replica_source.h"

@@ -14,8 +14,8 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/cluster/instance.h"
 #include "daybook/cluster/internal/copier.h"
+#include "daybook/cluster/internal/instance.h"
 
 namespace daybook::cluster::internal {
 

@@ -1,4 +1,4 @@
-#include "daybook/cluster/copy_range.h"
+#include "daybook/cluster/internal/copy_range.h"
 
 #include <gtest/gtest.h>
 

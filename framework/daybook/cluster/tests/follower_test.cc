@@ -1,4 +1,4 @@
-#include "daybook/cluster/follower.h"
+#include "daybook/cluster/internal/follower.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -13,7 +13,7 @@
 
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/cluster/journal_batch.h"
+#include "daybook/cluster/internal/journal_batch.h"
 #include "daybook/cluster/tests/instance.h"
 #include "daybook/cluster/tests/simulated_journal.h"
 #include "daybook/store/memory/memory_event_store.h"

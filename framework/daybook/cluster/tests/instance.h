@@ -9,8 +9,8 @@
 
 #include "absl/time/time.h"
 #include "daybook/bus/internal/bus.h"
-#include "daybook/cluster/follower.h"
-#include "daybook/cluster/journal_commit_point.h"
+#include "daybook/cluster/internal/follower.h"
+#include "daybook/cluster/internal/journal_commit_point.h"
 #include "daybook/store/memory/memory_event_store.h"
 
 namespace daybook::cluster {

@@ -1,4 +1,4 @@
-#include "daybook/cluster/instance_copy.h"
+#include "daybook/cluster/internal/instance_copy.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -17,8 +17,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/cluster/instance.h"
-#include "daybook/cluster/journal_topic.h"
+#include "daybook/cluster/internal/instance.h"
+#include "daybook/cluster/internal/journal_topic.h"
 #include "daybook/forwarding/internal/folder_copy.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/harness.h"

@@ -1,5 +1,5 @@
 // Whole instances, with connections between them. Clients send each command once, to any of them.
-#include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/instance.h"
 
 #include <gtest/gtest.h>
 
@@ -17,7 +17,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/cluster/journal_topic.h"
+#include "daybook/cluster/internal/journal_topic.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/store/memory/memory_event_store.h"

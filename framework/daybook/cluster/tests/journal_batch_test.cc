@@ -1,4 +1,4 @@
-#include "daybook/cluster/journal_batch.h"
+#include "daybook/cluster/internal/journal_batch.h"
 
 #include <gtest/gtest.h>
 

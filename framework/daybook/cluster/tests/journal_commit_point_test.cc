@@ -1,4 +1,4 @@
-#include "daybook/cluster/journal_commit_point.h"
+#include "daybook/cluster/internal/journal_commit_point.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/cluster/journal_place.h"
+#include "daybook/cluster/internal/journal_place.h"
 #include "daybook/cluster/tests/instance.h"
 
 namespace daybook::cluster {

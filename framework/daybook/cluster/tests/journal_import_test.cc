@@ -1,4 +1,4 @@
-#include "daybook/cluster/journal_import.h"
+#include "daybook/cluster/internal/journal_import.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -13,9 +13,9 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/instance.h"
+#include "daybook/cluster/internal/journal_topic.h"
 #include "daybook/cluster/internal/split_plan.h"
-#include "daybook/cluster/journal_topic.h"
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/internal/outbox_cursors.h"

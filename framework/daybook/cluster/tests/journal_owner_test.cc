@@ -1,4 +1,4 @@
-#include "daybook/cluster/journal_owner.h"
+#include "daybook/cluster/internal/journal_owner.h"
 
 #include <gtest/gtest.h>
 
@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/bus/internal/send_and_wait.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/cluster/journal_rules.h"
+#include "daybook/cluster/internal/journal_rules.h"
 #include "daybook/cluster/tests/instance.h"
 #include "daybook/testing/fake_ids.h"
 

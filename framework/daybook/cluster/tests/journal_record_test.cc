@@ -1,4 +1,4 @@
-#include "daybook/cluster/journal_record.h"
+#include "daybook/cluster/internal/journal_record.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "daybook/cluster/journal_rules.h"
+#include "daybook/cluster/internal/journal_rules.h"
 
 #include <gtest/gtest.h>
 

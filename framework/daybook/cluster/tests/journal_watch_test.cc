@@ -10,7 +10,7 @@
 
 #include "daybook/bus/internal/send_and_wait.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/cluster/journal_topic.h"
+#include "daybook/cluster/internal/journal_topic.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forwarding_bus.h"
 

@@ -10,8 +10,8 @@
 #include "absl/time/time.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/bus.h"
-#include "daybook/cluster/follower.h"
-#include "daybook/cluster/journal_commit_point.h"
+#include "daybook/cluster/internal/follower.h"
+#include "daybook/cluster/internal/journal_commit_point.h"
 #include "daybook/runtime/tests/passing_store.h"
 #include "daybook/store/event_store.h"
 

@@ -1,5 +1,5 @@
 // Instances that share out the partitions of a journal, and take over from each other.
-#include "daybook/cluster/member.h"
+#include "daybook/cluster/internal/member.h"
 
 #include <gtest/gtest.h>
 
@@ -15,8 +15,8 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/cluster/journal_topic.h"
-#include "daybook/cluster/replica.h"
+#include "daybook/cluster/internal/journal_topic.h"
+#include "daybook/cluster/internal/replica.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/store/memory/memory_event_store.h"

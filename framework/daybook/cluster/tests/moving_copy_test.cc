@@ -1,5 +1,5 @@
 // Instances that have copies of some partitions only. Copies come and go with the instances.
-#include "daybook/cluster/moving_copy.h"
+#include "daybook/cluster/internal/moving_copy.h"
 
 #include <gtest/gtest.h>
 
@@ -19,8 +19,8 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/cluster/instance.h"
-#include "daybook/cluster/journal_topic.h"
+#include "daybook/cluster/internal/instance.h"
+#include "daybook/cluster/internal/journal_topic.h"
 #include "daybook/cluster/tests/instance.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/harness.h"

@@ -22,7 +22,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/command_router.h"
-#include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/instance.h"
 #include "daybook/cluster/tests/simulated_topic.h"
 #include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/process_runner.h"

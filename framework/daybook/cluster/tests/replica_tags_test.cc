@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/cluster/journal_topic.h"
-#include "daybook/cluster/replica.h"
+#include "daybook/cluster/internal/journal_topic.h"
+#include "daybook/cluster/internal/replica.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/internal/stored_tags.h"
 #include "daybook/runtime/tests/harness.h"

@@ -22,7 +22,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/membership.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/cluster/journal_topic.h"
+#include "daybook/cluster/internal/journal_topic.h"
 #include "daybook/cluster/tests/simulated_journal.h"
 #include "daybook/testing/forwarding_bus.h"
 

@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/internal/send_and_wait.h"
-#include "daybook/cluster/journal_record.h"
+#include "daybook/cluster/internal/journal_record.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/topics/internal/cluster/expired_replica.h"

@@ -12,7 +12,7 @@
 #include "daybook/app/host.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/bus/kafka/kafka_bus.h"
-#include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/instance.h"
 #include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/cluster/checkpoint_advance.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
-#include "daybook/cluster/follower.h"
-#include "daybook/cluster/journal_place.h"
+#include "daybook/cluster/internal/follower.h"
+#include "daybook/cluster/internal/journal_place.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::topics::internal {

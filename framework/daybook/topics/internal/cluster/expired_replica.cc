@@ -13,7 +13,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/journal_checks.h"
-#include "daybook/cluster/journal_place.h"
+#include "daybook/cluster/internal/journal_place.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/topics/internal/cluster/damaged_replicas.h"

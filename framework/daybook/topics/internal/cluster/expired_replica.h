@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "daybook/bus/internal/bus.h"
-#include "daybook/cluster/instance_copy.h"
+#include "daybook/cluster/internal/instance_copy.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/internal/topic_copies.h"
 

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/app/app.h"
-#include "daybook/cluster/journal_import.h"
+#include "daybook/cluster/internal/journal_import.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/topics/internal/cluster/uncut_replicas.h"
 

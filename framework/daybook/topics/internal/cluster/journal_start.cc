@@ -13,9 +13,9 @@
 #include "daybook/bus/internal/new_topic.h"
 #include "daybook/bus/internal/topic_setup.h"
 #include "daybook/cluster/internal/journal_checks.h"
+#include "daybook/cluster/internal/journal_import.h"
 #include "daybook/cluster/internal/journal_survey.h"
-#include "daybook/cluster/journal_import.h"
-#include "daybook/cluster/journal_topic.h"
+#include "daybook/cluster/internal/journal_topic.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 

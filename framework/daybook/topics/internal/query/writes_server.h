@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/cluster/instance.h"
+#include "daybook/cluster/internal/instance.h"
 #include "daybook/topics/internal/query/writes_settings.h"
 
 namespace daybook::topics::internal {

@@ -1,0 +1,119 @@
+#include "daybook/cluster/internal/journal_owner.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <variant>
+
+#include "daybook/base/clock.h"
+#include "daybook/base/status.h"
+
+namespace daybook::cluster {
+namespace {
+
+constexpr std::size_t kReadAheadBytes = 1024 * 1024;
+// At first. More are read if these do not say who the owner is.
+constexpr std::int64_t kRecords = 4;
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<OwnerSearch>> OwnerSearch::Open(bus::Bus& bus) {
+  DAYBOOK_ASSIGN_OR_RETURN(
+      std::unique_ptr<bus::Consumer> consumer,
+      bus.NewConsumer(
+          {.name = "owner", .isolation = bus::Isolation::kReadUncommitted, .queue_bytes_max = kReadAheadBytes}));
+  return std::unique_ptr<OwnerSearch>(new OwnerSearch(std::move(consumer)));
+}
+
+absl::StatusOr<OwnerSearch::Records> OwnerSearch::Read(const bus::TopicPartition& journal, std::int64_t begin,
+                                                       std::int64_t end, absl::Duration until) {
+  Records all;
+  if (begin >= end) return all;
+  const bus::Start start = {.partition = journal, .next = bus::Offset(begin), .last = {}};
+  DAYBOOK_RETURN_IF_ERROR(consumer_->Assign({&start, 1}, std::max(until - MonotonicNow(), absl::ZeroDuration())));
+  while (all.empty() || all.back().offset < end - 1) {
+    const absl::Duration left = until - MonotonicNow();
+    if (left <= absl::ZeroDuration()) return absl::DeadlineExceededError("the journal's end was not read in time");
+    DAYBOOK_ASSIGN_OR_RETURN(const bus::RecordBatch batch, consumer_->Poll({.timeout = left}));
+    for (const bus::Record& record : batch.records()) {
+      if (record.offset.value() >= end) break;
+      if (!record.value) return absl::DataLossError("a record without a value does not belong in a journal");
+      DAYBOOK_ASSIGN_OR_RETURN(const JournalRecord decoded, DecodeRecord(*record.value));
+      Seen& seen = all.emplace_back();
+      seen.offset = record.offset.value();
+      if (const auto* const open = std::get_if<OpenRecord>(&decoded)) {
+        seen.epoch = open->epoch;
+        seen.writer = open->writer;
+        seen.generation = open->generation;
+        seen.address = open->address;
+      } else {
+        const BatchRecord& piece = std::get<BatchRecord>(decoded);
+        seen.epoch = piece.epoch;
+        seen.writer = piece.writer;
+        seen.number = piece.number;
+        seen.is_last = piece.is_last;
+      }
+    }
+  }
+  return all;
+}
+
+// A record of the last owner; nullopt: these records do not prove who it is. The journal begins at `begin`.
+//
+// Any number of late records may lie at the end, so the search needs one that has surely counted. A writer continues
+// only after its term, or its last batch, has counted. From such a record on, each higher epoch begins a term.
+std::optional<OwnerSearch::Seen> OwnerSearch::LastOwnerIn(const Records& records, std::int64_t begin) {
+  std::map<Uuid, RecordNumber> highest;  // by writer
+  for (const Seen& one : records) highest[one.writer] = std::max(highest[one.writer], one.number);
+  std::optional<Seen> owner;
+  for (const Seen& one : records) {
+    const bool opens = one.number == RecordNumber();
+    const bool has_counted = one.offset == begin || ((opens || one.is_last) && one.number < highest[one.writer]);
+    if (owner ? one.epoch > owner->epoch : has_counted) owner = one;
+  }
+  return owner;
+}
+
+absl::StatusOr<Term> OwnerSearch::Find(const bus::TopicPartition& journal, absl::Duration timeout) {
+  const absl::Duration until = MonotonicNow() + timeout;
+  DAYBOOK_ASSIGN_OR_RETURN(const bus::OffsetRange range, consumer_->Offsets(journal, timeout));
+  const auto known = found_.find(journal);
+  if (known != found_.end() && known->second.first == range.end) return known->second.second;
+  DAYBOOK_ASSIGN_OR_RETURN(const Term term, FindIn(journal, range, until));
+  found_.insert_or_assign(journal, std::make_pair(range.end, term));
+  return term;
+}
+
+absl::StatusOr<Term> OwnerSearch::FindIn(const bus::TopicPartition& journal, const bus::OffsetRange& range,
+                                         absl::Duration until) {
+  const std::int64_t begin = range.begin.value();
+  const std::int64_t end = range.end.value();
+  std::optional<Seen> owner;
+  for (std::int64_t count = kRecords; !owner; count *= 4) {
+    const std::int64_t from = std::max(begin, end - count);
+    DAYBOOK_ASSIGN_OR_RETURN(const Records records, Read(journal, from, end, until));
+    owner = LastOwnerIn(records, begin);
+    if (from == begin && !owner) return Term();
+  }
+  // Its term began before its first record. Void ones may lie in between: then it is not quite there yet.
+  std::int64_t before = owner->offset - static_cast<std::int64_t>(owner->number.value()) + 1;
+  while (owner->number != RecordNumber()) {
+    if (before <= begin && begin > 0) break;  // it has expired, so the address is unknown
+    if (before <= begin) return absl::DataLossError("the journal lacks the record that began the last term");
+    const std::int64_t from = std::max(begin, before - kRecords);
+    DAYBOOK_ASSIGN_OR_RETURN(const Records records, Read(journal, from, before, until));
+    for (const Seen& one : records) {
+      if (one.number == RecordNumber() && one.writer == owner->writer) owner = one;
+    }
+    before = from;
+  }
+  return Term{owner->epoch, owner->writer, RecordNumber(1), owner->generation, owner->address};
+}
+
+absl::StatusOr<std::string> FindOwner(bus::Bus& bus, const bus::TopicPartition& journal, absl::Duration timeout) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<OwnerSearch> search, OwnerSearch::Open(bus));
+  DAYBOOK_ASSIGN_OR_RETURN(const Term term, search->Find(journal, timeout));
+  return term.address;
+}
+
+}  // namespace daybook::cluster

@@ -1,0 +1,76 @@
+#ifndef DAYBOOK_CLUSTER_INTERNAL_OWNER_WATCH_H_
+#define DAYBOOK_CLUSTER_INTERNAL_OWNER_WATCH_H_
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "daybook/bus/internal/bus.h"
+#include "daybook/cluster/internal/journal_owner.h"
+#include "daybook/cluster/internal/journal_rules.h"
+#include "daybook/core/strong.h"
+
+namespace daybook::cluster {
+
+// Knows who decides the partitions of which this instance has no copy. It looks at the end of their journals every two
+// seconds, and at once when somebody doubts what it says.
+//
+//   DAYBOOK_ASSIGN_OR_RETURN(auto owners, OwnerWatch::Start(bus, "payees.journal", 16));
+//   owners->Watch(PartitionId(3));
+//   const std::string address = owners->TermOf(PartitionId(3)).address;   // "" = not known yet
+//
+// Thread safety: every method from any thread. The bus outlives the thread, which ends with Stop.
+class OwnerWatch {
+ public:
+  // Errors as bus::Bus::NewConsumer.
+  static absl::StatusOr<std::shared_ptr<OwnerWatch>> Start(bus::Bus& bus, std::string journal, std::size_t partitions);
+  ~OwnerWatch() { Stop(); }
+
+  void Watch(PartitionId partition) ABSL_LOCKS_EXCLUDED(mu_);
+  // Looks at it no more.
+  void Forget(PartitionId partition) ABSL_LOCKS_EXCLUDED(mu_);
+  void Doubt(PartitionId partition) ABSL_LOCKS_EXCLUDED(mu_);
+  // Takes the term that a replica reports. Such reports replace the periodic look.
+  void Learn(PartitionId partition, const Term& term) ABSL_LOCKS_EXCLUDED(mu_);
+
+  // As OwnerSearch::Find. Epoch 0 until it is known.
+  Term TermOf(PartitionId partition) const ABSL_LOCKS_EXCLUDED(mu_);
+  // OK, or why the last look failed.
+  absl::Status health() const ABSL_LOCKS_EXCLUDED(mu_);
+
+  // Looks no more. What is known stays.
+  void Stop();
+
+ private:
+  struct Watched {
+    bool is_wanted = false;
+    bool is_doubted = false;
+    absl::Duration looked_at;
+    absl::Duration learnt_at;
+    Term term;
+  };
+
+  OwnerWatch(std::unique_ptr<OwnerSearch> search, std::string journal, std::size_t partitions);
+  void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
+  // The partition to look at now, if there is one.
+  std::optional<std::size_t> TakeDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const std::unique_ptr<OwnerSearch> search_;  // used by the thread
+  const std::string journal_;
+  mutable absl::Mutex mu_;
+  std::vector<Watched> partitions_ ABSL_GUARDED_BY(mu_);
+  absl::Status health_ ABSL_GUARDED_BY(mu_);
+  std::jthread thread_;
+};
+
+}  // namespace daybook::cluster
+
+#endif  // DAYBOOK_CLUSTER_INTERNAL_OWNER_WATCH_H_

@@ -13,7 +13,7 @@
 #include "daybook/app/pipeline.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 
 namespace archive {
 namespace {

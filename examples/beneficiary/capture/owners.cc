@@ -13,8 +13,8 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/admin_access.h"
 #include "daybook/http/client.h"
+#include "daybook/http/internal/admin_access.h"
 
 namespace beneficiary {
 

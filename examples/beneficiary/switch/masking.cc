@@ -17,7 +17,7 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/shape.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 
 namespace beneficiary::switching {
 

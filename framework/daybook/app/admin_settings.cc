@@ -7,7 +7,7 @@
 #include "daybook/base/config.h"
 #include "daybook/base/internal/peer_secret.h"
 #include "daybook/base/status.h"
-#include "daybook/http/admin_access.h"
+#include "daybook/http/internal/admin_access.h"
 
 DAYBOOK_FLAG(
     std::string, admin_view_role, "Edges", "",

@@ -19,7 +19,7 @@
 #include "daybook/app/json_fields.h"
 #include "daybook/app/json_text.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/inner_request.h"
+#include "daybook/http/internal/inner_request.h"
 #include "daybook/runtime/command_batch.h"
 
 namespace daybook::app {

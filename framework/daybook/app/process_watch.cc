@@ -12,8 +12,8 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
-#include "daybook/http/admin_access.h"
 #include "daybook/http/client.h"
+#include "daybook/http/internal/admin_access.h"
 #include "daybook/http/internal/send_and_wait.h"
 
 namespace daybook::app {

@@ -21,8 +21,8 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/client.h"
+#include "daybook/http/internal/query.h"
 #include "daybook/http/internal/send_and_wait.h"
-#include "daybook/http/query.h"
 #include "daybook/observe/program_settings.h"
 #include "daybook/observe/trace_exporter.h"
 

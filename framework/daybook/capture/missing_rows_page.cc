@@ -16,7 +16,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/capture/missing_rows.h"
 #include "daybook/capture/running_missing_rows.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 
 namespace daybook::capture {
 

@@ -8,8 +8,8 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/status.h"
 #include "daybook/capture/replay.h"
-#include "daybook/http/admin_access.h"
 #include "daybook/http/client.h"
+#include "daybook/http/internal/admin_access.h"
 #include "daybook/http/internal/send_and_wait.h"
 
 namespace daybook::capture {

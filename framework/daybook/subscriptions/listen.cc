@@ -7,7 +7,7 @@
 #include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 #include "daybook/subscriptions/internal/filter.h"
 #include "daybook/subscriptions/internal/listener.h"
 

@@ -13,8 +13,8 @@
 #include "daybook/base/internal/peer_secret.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
-#include "daybook/http/admin_access.h"
 #include "daybook/http/client.h"
+#include "daybook/http/internal/admin_access.h"
 #include "daybook/http/internal/send_and_wait.h"
 
 namespace daybook::tool {

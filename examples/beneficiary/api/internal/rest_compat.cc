@@ -14,7 +14,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 
 namespace beneficiary::api::internal {
 

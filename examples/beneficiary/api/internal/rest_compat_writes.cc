@@ -13,7 +13,7 @@
 #include "beneficiary/read_models/render.h"
 #include "daybook/app/write_head.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 
 namespace beneficiary::api::internal {
 

@@ -17,7 +17,7 @@
 #include "absl/synchronization/mutex.h"
 #include "beneficiary/switch/two_sides.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 #include "daybook/http/server.h"
 
 namespace beneficiary::switching {

@@ -18,7 +18,7 @@
 #include "absl/strings/str_split.h"
 #include "daybook/app/tests/courses.h"
 #include "daybook/app/verify.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/seeded_bug.h"
 

@@ -8,7 +8,7 @@
 #include "daybook/app/internal/lists/text_folding.h"
 #include "daybook/app/tests/courses.h"
 #include "daybook/app/verify.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 
 namespace daybook::app::owned {
 namespace {

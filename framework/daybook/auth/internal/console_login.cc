@@ -28,7 +28,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 
 namespace daybook::auth::internal {
 namespace {

@@ -23,9 +23,9 @@
 #include "absl/time/time.h"
 #include "daybook/base/internal/budget.h"
 #include "daybook/base/internal/trace.h"
+#include "daybook/http/internal/response_stream.h"
 #include "daybook/http/responder.h"
 #include "daybook/http/response.h"
-#include "daybook/http/response_stream.h"
 #include "daybook/http/router.h"
 #include "daybook/http/types.h"
 

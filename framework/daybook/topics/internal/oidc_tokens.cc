@@ -13,8 +13,8 @@
 #include "daybook/base/internal/secret_file.h"
 #include "daybook/base/internal/url.h"
 #include "daybook/base/status.h"
+#include "daybook/http/internal/query.h"
 #include "daybook/http/internal/send_and_wait.h"
-#include "daybook/http/query.h"
 
 namespace daybook::topics::internal {
 namespace {

@@ -27,7 +27,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/dead_letter.h"
 #include "daybook/bus/internal/dead_letter_mark.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 
 namespace daybook::app {
 

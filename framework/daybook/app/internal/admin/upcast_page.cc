@@ -18,7 +18,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/message_codec.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 
 namespace daybook::app::internal {

@@ -14,7 +14,7 @@
 #include "daybook/app/status_json.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 
 namespace daybook::erasure::internal {
 namespace {

@@ -1,4 +1,4 @@
-#include "daybook/http/response_stream.h"
+#include "daybook/http/internal/response_stream.h"
 
 #include <utility>
 

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_HTTP_ADMIN_ACCESS_H_
-#define DAYBOOK_HTTP_ADMIN_ACCESS_H_
+#ifndef DAYBOOK_HTTP_INTERNAL_ADMIN_ACCESS_H_
+#define DAYBOOK_HTTP_INTERNAL_ADMIN_ACCESS_H_
 
 #include <string>
 
@@ -35,4 +35,4 @@ absl::Status ExplainAdminFailure(const std::string& address, const absl::Status&
 
 }  // namespace daybook::http
 
-#endif  // DAYBOOK_HTTP_ADMIN_ACCESS_H_
+#endif  // DAYBOOK_HTTP_INTERNAL_ADMIN_ACCESS_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_HTTP_RESPONSE_STREAM_H_
-#define DAYBOOK_HTTP_RESPONSE_STREAM_H_
+#ifndef DAYBOOK_HTTP_INTERNAL_RESPONSE_STREAM_H_
+#define DAYBOOK_HTTP_INTERNAL_RESPONSE_STREAM_H_
 
 #include <functional>
 #include <memory>
@@ -49,4 +49,4 @@ class ResponseStream {
 
 }  // namespace daybook::http
 
-#endif  // DAYBOOK_HTTP_RESPONSE_STREAM_H_
+#endif  // DAYBOOK_HTTP_INTERNAL_RESPONSE_STREAM_H_

@@ -1,4 +1,4 @@
-#include "daybook/http/admin_access.h"
+#include "daybook/http/internal/admin_access.h"
 
 #include <utility>
 

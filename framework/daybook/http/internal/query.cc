@@ -1,4 +1,4 @@
-#include "daybook/http/query.h"
+#include "daybook/http/internal/query.h"
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_HTTP_INNER_REQUEST_H_
-#define DAYBOOK_HTTP_INNER_REQUEST_H_
+#ifndef DAYBOOK_HTTP_INTERNAL_INNER_REQUEST_H_
+#define DAYBOOK_HTTP_INTERNAL_INNER_REQUEST_H_
 
 #include <string>
 #include <utility>
@@ -38,4 +38,4 @@ void ServeInsideDeferred(const Request& outer, InnerRequest inner, absl::AnyInvo
 
 }  // namespace daybook::http
 
-#endif  // DAYBOOK_HTTP_INNER_REQUEST_H_
+#endif  // DAYBOOK_HTTP_INTERNAL_INNER_REQUEST_H_

@@ -1,4 +1,4 @@
-#include "daybook/http/inner_request.h"
+#include "daybook/http/internal/inner_request.h"
 
 #include <boost/json/serialize.hpp>
 #include <memory>

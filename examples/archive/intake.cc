@@ -19,7 +19,7 @@
 #include "daybook/bus/internal/dead_letter.h"
 #include "daybook/bus/internal/dead_letter_topics.h"
 #include "daybook/erasure/sweep.h"
-#include "daybook/observe/lag_watch.h"
+#include "daybook/observe/internal/lag_watch.h"
 
 namespace archive {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/observe/health.h"
+#include "daybook/observe/internal/health.h"
 
 namespace mongo_outbox {
 

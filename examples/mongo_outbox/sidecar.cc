@@ -16,7 +16,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/dead_letter.h"
 #include "daybook/bus/internal/dead_letter_topics.h"
-#include "daybook/observe/shutdown_signal.h"
+#include "daybook/observe/internal/shutdown_signal.h"
 #include "mongo_outbox/capture.h"
 #include "mongo_outbox/problems.h"
 #include "mongo_outbox/publisher.h"

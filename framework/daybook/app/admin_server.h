@@ -9,13 +9,13 @@
 #include "absl/status/statusor.h"
 #include "daybook/http/router.h"
 #include "daybook/http/server.h"
-#include "daybook/observe/admin_endpoints.h"
-#include "daybook/observe/health.h"
+#include "daybook/observe/internal/admin_endpoints.h"
+#include "daybook/observe/internal/health.h"
 #include "daybook/observe/metrics.h"
 
 namespace daybook::app {
 
-// Serves a program's admin address: /livez, /readyz, /metrics, /version (daybook/observe/admin_endpoints.h) and the
+// Serves a program's admin address: /livez, /readyz, /metrics, /version (daybook/observe/internal/admin_endpoints.h) and the
 // endpoints that the program adds.
 //
 //   http::Router more;

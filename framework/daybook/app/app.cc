@@ -25,8 +25,8 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/observe/lag_watch.h"
-#include "daybook/observe/private_files.h"
+#include "daybook/observe/internal/lag_watch.h"
+#include "daybook/observe/internal/private_files.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/log_folder.h"
 

@@ -15,7 +15,7 @@
 #include "daybook/app/verify.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/observe/program.h"
+#include "daybook/observe/internal/program.h"
 
 namespace daybook {
 

@@ -11,9 +11,9 @@
 #include "daybook/app/tracing.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/observe/long_start.h"
-#include "daybook/observe/program_settings.h"
-#include "daybook/observe/shutdown_signal.h"
+#include "daybook/observe/internal/long_start.h"
+#include "daybook/observe/internal/program_settings.h"
+#include "daybook/observe/internal/shutdown_signal.h"
 
 namespace daybook {
 namespace app {

@@ -8,8 +8,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "daybook/base/internal/tls.h"
-#include "daybook/observe/admin_endpoints.h"
-#include "daybook/observe/shutdown_signal.h"
+#include "daybook/observe/internal/admin_endpoints.h"
+#include "daybook/observe/internal/shutdown_signal.h"
 
 namespace daybook::app {
 

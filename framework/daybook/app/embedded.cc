@@ -13,7 +13,7 @@
 #include "daybook/app/internal/startup/listeners.h"
 #include "daybook/app/internal/startup/new_store.h"
 #include "daybook/grpc/internal/server.h"
-#include "daybook/observe/private_files.h"
+#include "daybook/observe/internal/private_files.h"
 
 namespace daybook {
 namespace {

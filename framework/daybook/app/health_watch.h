@@ -3,11 +3,11 @@
 
 #include <memory>
 
-#include "daybook/observe/health.h"
+#include "daybook/observe/internal/health.h"
 
 namespace daybook::app {
 
-// Asks every check once a second, because some of them look at how things move (observe/lag_watch.h). Logs when the
+// Asks every check once a second, because some of them look at how things move (observe/internal/lag_watch.h). Logs when the
 // process becomes ready, when it is not ready any longer, and when the checks that fail are other ones.
 //
 //   HealthWatch watch(host.health());

@@ -18,8 +18,8 @@
 #include "daybook/app/health_watch.h"
 #include "daybook/app/internal/erased_data.h"
 #include "daybook/http/router.h"
-#include "daybook/observe/admin_endpoints.h"
-#include "daybook/observe/health.h"
+#include "daybook/observe/internal/admin_endpoints.h"
+#include "daybook/observe/internal/health.h"
 #include "daybook/observe/metrics.h"
 #include "daybook/store/rocks/internal/rocks_checkpoint.h"
 

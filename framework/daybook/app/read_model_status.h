@@ -7,8 +7,8 @@
 #include "absl/status/status.h"
 #include "daybook/app/lag_board.h"
 #include "daybook/base/clock.h"
-#include "daybook/observe/admin_endpoints.h"
-#include "daybook/observe/lag_watch.h"
+#include "daybook/observe/internal/admin_endpoints.h"
+#include "daybook/observe/internal/lag_watch.h"
 #include "daybook/observe/metrics.h"
 #include "daybook/projection/projector.h"
 

@@ -23,8 +23,8 @@
 #include "daybook/http/client.h"
 #include "daybook/http/internal/query.h"
 #include "daybook/http/internal/send_and_wait.h"
-#include "daybook/observe/program_settings.h"
-#include "daybook/observe/trace_exporter.h"
+#include "daybook/observe/internal/program_settings.h"
+#include "daybook/observe/internal/trace_exporter.h"
 
 namespace daybook::app {
 

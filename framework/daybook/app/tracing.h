@@ -3,7 +3,7 @@
 
 #include "absl/status/status.h"
 #include "daybook/app/host.h"
-#include "daybook/observe/admin_endpoints.h"
+#include "daybook/observe/internal/admin_endpoints.h"
 
 namespace daybook::app {
 

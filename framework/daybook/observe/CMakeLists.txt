@@ -1,12 +1,12 @@
 daybook_module(observe
-  HEADERS admin_endpoints.h health.h lag_watch.h long_start.h metrics.h otlp_json.h private_files.h program.h
-          program_settings.h shutdown_signal.h trace_exporter.h
-  SOURCES admin_endpoints.cc health.cc lag_watch.cc long_start.cc metrics.cc otlp_json.cc private_files.cc
-          program_settings.cc shutdown_signal.cc trace_exporter.cc
+  HEADERS internal/admin_endpoints.h internal/health.h internal/lag_watch.h internal/long_start.h metrics.h internal/otlp_json.h internal/private_files.h internal/program.h
+          internal/program_settings.h internal/shutdown_signal.h internal/trace_exporter.h
+  SOURCES internal/admin_endpoints.cc internal/health.cc internal/lag_watch.cc internal/long_start.cc metrics.cc internal/otlp_json.cc internal/private_files.cc
+          internal/program_settings.cc internal/shutdown_signal.cc internal/trace_exporter.cc
   PUBLIC daybook::base
   PRIVATE Boost::json prometheus-cpp::core)
 # A program has the settings of the objects that it links.
-set_source_files_properties(program_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(internal/program_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(daybook_is_dev_build)
   target_compile_definitions(daybook_observe PRIVATE DAYBOOK_DEV_BUILD)  # programs say so when they start
 endif()

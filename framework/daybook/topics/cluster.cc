@@ -30,7 +30,7 @@
 #include "daybook/cluster/internal/instance_copy.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/internal/replica_source.h"
-#include "daybook/observe/lag_watch.h"
+#include "daybook/observe/internal/lag_watch.h"
 #include "daybook/runtime/internal/partition_set.h"
 #include "daybook/topics/cluster_import.h"
 #include "daybook/topics/cluster_page.h"

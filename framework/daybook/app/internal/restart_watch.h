@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "daybook/base/internal/periodic_task.h"
-#include "daybook/observe/health.h"
+#include "daybook/observe/internal/health.h"
 #include "daybook/store/rocks/internal/rocks_checkpoint.h"
 
 namespace daybook::app::internal {

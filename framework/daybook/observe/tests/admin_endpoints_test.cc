@@ -1,4 +1,4 @@
-#include "daybook/observe/admin_endpoints.h"
+#include "daybook/observe/internal/admin_endpoints.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "daybook/observe/long_start.h"
+#include "daybook/observe/internal/long_start.h"
 
 #include <gtest/gtest.h>
 #include <signal.h>

@@ -1,4 +1,4 @@
-#include "daybook/observe/private_files.h"
+#include "daybook/observe/internal/private_files.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "daybook/observe/shutdown_signal.h"
+#include "daybook/observe/internal/shutdown_signal.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>

@@ -1,4 +1,4 @@
-#include "daybook/observe/trace_exporter.h"
+#include "daybook/observe/internal/trace_exporter.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
-#include "daybook/observe/program_settings.h"
+#include "daybook/observe/internal/program_settings.h"
 
 DAYBOOK_DECLARE_FLAG(std::string, log_level);
 DAYBOOK_DECLARE_FLAG(std::string, trace_endpoint);

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/observe/admin_endpoints.h"
+#include "daybook/observe/internal/admin_endpoints.h"
 
 namespace daybook::app::internal {
 

@@ -11,7 +11,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/dead_letter_topics.h"
-#include "daybook/observe/lag_watch.h"
+#include "daybook/observe/internal/lag_watch.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/publish/latencies.h"
 #include "daybook/topics/internal/publish/recorded_roles.h"

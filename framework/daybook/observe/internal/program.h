@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_OBSERVE_PROGRAM_H_
-#define DAYBOOK_OBSERVE_PROGRAM_H_
+#ifndef DAYBOOK_OBSERVE_INTERNAL_PROGRAM_H_
+#define DAYBOOK_OBSERVE_INTERNAL_PROGRAM_H_
 
 #include <concepts>
 #include <optional>
@@ -11,10 +11,10 @@
 #include "daybook/base/config.h"
 #include "daybook/base/quick_mutexes.h"
 #include "daybook/base/status.h"
-#include "daybook/observe/long_start.h"
-#include "daybook/observe/private_files.h"
-#include "daybook/observe/program_settings.h"
-#include "daybook/observe/shutdown_signal.h"
+#include "daybook/observe/internal/long_start.h"
+#include "daybook/observe/internal/private_files.h"
+#include "daybook/observe/internal/program_settings.h"
+#include "daybook/observe/internal/shutdown_signal.h"
 
 namespace daybook::observe {
 
@@ -79,4 +79,4 @@ absl::Status ServeUntilShutdown(const Settings& settings) {
 
 }  // namespace daybook::observe
 
-#endif  // DAYBOOK_OBSERVE_PROGRAM_H_
+#endif  // DAYBOOK_OBSERVE_INTERNAL_PROGRAM_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_OBSERVE_HEALTH_H_
-#define DAYBOOK_OBSERVE_HEALTH_H_
+#ifndef DAYBOOK_OBSERVE_INTERNAL_HEALTH_H_
+#define DAYBOOK_OBSERVE_INTERNAL_HEALTH_H_
 
 #include <functional>
 #include <string>
@@ -71,4 +71,4 @@ class Health {
 
 }  // namespace daybook::observe
 
-#endif  // DAYBOOK_OBSERVE_HEALTH_H_
+#endif  // DAYBOOK_OBSERVE_INTERNAL_HEALTH_H_

@@ -1,4 +1,4 @@
-#include "daybook/observe/program_settings.h"
+#include "daybook/observe/internal/program_settings.h"
 
 #include <optional>
 

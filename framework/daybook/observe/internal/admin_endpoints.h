@@ -1,12 +1,12 @@
-#ifndef DAYBOOK_OBSERVE_ADMIN_ENDPOINTS_H_
-#define DAYBOOK_OBSERVE_ADMIN_ENDPOINTS_H_
+#ifndef DAYBOOK_OBSERVE_INTERNAL_ADMIN_ENDPOINTS_H_
+#define DAYBOOK_OBSERVE_INTERNAL_ADMIN_ENDPOINTS_H_
 
 #include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "daybook/observe/health.h"
+#include "daybook/observe/internal/health.h"
 #include "daybook/observe/metrics.h"
 
 namespace daybook::observe {
@@ -63,4 +63,4 @@ class AdminEndpoints {
 
 }  // namespace daybook::observe
 
-#endif  // DAYBOOK_OBSERVE_ADMIN_ENDPOINTS_H_
+#endif  // DAYBOOK_OBSERVE_INTERNAL_ADMIN_ENDPOINTS_H_

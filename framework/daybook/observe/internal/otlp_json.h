@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_OBSERVE_OTLP_JSON_H_
-#define DAYBOOK_OBSERVE_OTLP_JSON_H_
+#ifndef DAYBOOK_OBSERVE_INTERNAL_OTLP_JSON_H_
+#define DAYBOOK_OBSERVE_INTERNAL_OTLP_JSON_H_
 
 #include <cstdint>
 #include <map>
@@ -32,4 +32,4 @@ RefusedSpans ReadRefusedSpans(std::string_view answer);
 
 }  // namespace daybook::observe
 
-#endif  // DAYBOOK_OBSERVE_OTLP_JSON_H_
+#endif  // DAYBOOK_OBSERVE_INTERNAL_OTLP_JSON_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_OBSERVE_PRIVATE_FILES_H_
-#define DAYBOOK_OBSERVE_PRIVATE_FILES_H_
+#ifndef DAYBOOK_OBSERVE_INTERNAL_PRIVATE_FILES_H_
+#define DAYBOOK_OBSERVE_INTERNAL_PRIVATE_FILES_H_
 
 #include <string>
 
@@ -17,4 +17,4 @@ void WarnIfOthersCanRead(const std::string& directory);
 
 }  // namespace daybook::observe
 
-#endif  // DAYBOOK_OBSERVE_PRIVATE_FILES_H_
+#endif  // DAYBOOK_OBSERVE_INTERNAL_PRIVATE_FILES_H_

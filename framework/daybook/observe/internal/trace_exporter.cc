@@ -1,4 +1,4 @@
-#include "daybook/observe/trace_exporter.h"
+#include "daybook/observe/internal/trace_exporter.h"
 
 #include <algorithm>
 #include <optional>

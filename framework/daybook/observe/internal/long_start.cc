@@ -1,4 +1,4 @@
-#include "daybook/observe/long_start.h"
+#include "daybook/observe/internal/long_start.h"
 
 #include <cstdlib>
 

@@ -1,11 +1,11 @@
-#ifndef DAYBOOK_OBSERVE_LONG_START_H_
-#define DAYBOOK_OBSERVE_LONG_START_H_
+#ifndef DAYBOOK_OBSERVE_INTERNAL_LONG_START_H_
+#define DAYBOOK_OBSERVE_INTERNAL_LONG_START_H_
 
 #include <thread>
 
 #include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
-#include "daybook/observe/shutdown_signal.h"
+#include "daybook/observe/internal/shutdown_signal.h"
 
 namespace daybook::observe {
 
@@ -39,4 +39,4 @@ class LongStart {
 
 }  // namespace daybook::observe
 
-#endif  // DAYBOOK_OBSERVE_LONG_START_H_
+#endif  // DAYBOOK_OBSERVE_INTERNAL_LONG_START_H_

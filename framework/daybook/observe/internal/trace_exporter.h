@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_OBSERVE_TRACE_EXPORTER_H_
-#define DAYBOOK_OBSERVE_TRACE_EXPORTER_H_
+#ifndef DAYBOOK_OBSERVE_INTERNAL_TRACE_EXPORTER_H_
+#define DAYBOOK_OBSERVE_INTERNAL_TRACE_EXPORTER_H_
 
 #include <atomic>
 #include <cstddef>
@@ -14,7 +14,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/base/internal/trace.h"
-#include "daybook/observe/otlp_json.h"
+#include "daybook/observe/internal/otlp_json.h"
 
 namespace daybook::observe {
 
@@ -71,4 +71,4 @@ class TraceExporter {
 
 }  // namespace daybook::observe
 
-#endif  // DAYBOOK_OBSERVE_TRACE_EXPORTER_H_
+#endif  // DAYBOOK_OBSERVE_INTERNAL_TRACE_EXPORTER_H_

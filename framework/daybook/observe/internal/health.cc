@@ -1,4 +1,4 @@
-#include "daybook/observe/health.h"
+#include "daybook/observe/internal/health.h"
 
 #include <algorithm>
 #include <exception>

@@ -1,4 +1,4 @@
-#include "daybook/observe/otlp_json.h"
+#include "daybook/observe/internal/otlp_json.h"
 
 #include <boost/json.hpp>
 #include <cstdint>

@@ -13,9 +13,9 @@ daybook_module(subscriptions
   SOURCES serve.cc internal/candidates.cc
           internal/catalog.cc internal/cursor.cc internal/filter.cc internal/grpc_events.cc
           internal/http_events.cc internal/hub.cc internal/page_reader.cc internal/scheduler.cc internal/state_cache.cc
-          listen.cc listen_settings.cc internal/dispatcher.cc internal/listener.cc internal/listener_letters.cc
+          listen.cc internal/listen_settings.cc internal/dispatcher.cc internal/listener.cc internal/listener_letters.cc
           internal/listener_stops.cc internal/listener_store.cc internal/subscription_reader.cc internal/conversion.cc
-          cloud_event_parser.cc presented_event.cc
+          internal/cloud_event_parser.cc internal/presented_event.cc
           internal/foreign_event.cc internal/listener_marks.cc
           $<TARGET_OBJECTS:daybook_subscriptions_proto> $<TARGET_OBJECTS:daybook_listener_proto>
   PUBLIC daybook::app
@@ -29,7 +29,7 @@ target_include_directories(daybook_subscriptions SYSTEM PRIVATE
   $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_subscriptions_proto,INTERFACE_INCLUDE_DIRECTORIES>>
   $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_listener_proto,INTERFACE_INCLUDE_DIRECTORIES>>)
 add_dependencies(daybook_subscriptions daybook_subscriptions_proto daybook_listener_proto)
-set_source_files_properties(listen_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(internal/listen_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_subscriptions_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto

@@ -8,7 +8,7 @@ daybook_add_protos(daybook_erasure_proto ROOT ${PROJECT_SOURCE_DIR}/proto PROTOS
 # Removes erased personal data from a service's reads, calls and files, and reports where copies may remain.
 daybook_module(erasure
   HEADERS sweep.h
-  SOURCES interval_setting.cc sweep.cc sweep_settings.cc internal/erased_calls.cc internal/erased_instance.cc
+  SOURCES internal/interval_setting.cc sweep.cc sweep_settings.cc internal/erased_calls.cc internal/erased_instance.cc
           internal/erased_processes.cc internal/erasure_list.cc internal/exposures.cc internal/filtered_log.cc
           internal/hidden_events.cc internal/published_events.cc internal/rules.cc internal/stream_search.cc
           internal/tracked_log.cc internal/peers/cluster_progress.cc internal/peers/local_replicas.cc
@@ -29,7 +29,7 @@ endif()
 target_include_directories(daybook_erasure SYSTEM PRIVATE
   $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_erasure_proto,INTERFACE_INCLUDE_DIRECTORIES>>)
 add_dependencies(daybook_erasure daybook_erasure_proto)
-set_source_files_properties(interval_setting.cc sweep_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(internal/interval_setting.cc sweep_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_erasure_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto

@@ -1,7 +1,7 @@
 # Keeps read models in PostgreSQL.
 daybook_module(postgres
   HEADERS database.h sql.h internal/definition.h internal/value.h
-  SOURCES database.cc settings.cc sql.cc internal/catalog.cc internal/checkpoints.cc internal/columns.cc
+  SOURCES database.cc internal/settings.cc sql.cc internal/catalog.cc internal/checkpoints.cc internal/columns.cc
           internal/connection.cc internal/model.cc internal/model_requests.cc internal/model_schema.cc
           internal/partition_sync.cc internal/query_pool.cc internal/state_table.cc internal/translator.cc
           internal/state_rows.cc internal/value.cc internal/writer.cc internal/writer_release.cc
@@ -10,4 +10,4 @@ daybook_module(postgres
           internal/statement_hashes.cc
   PUBLIC daybook::app
   PRIVATE PostgreSQL::PostgreSQL absl::cleanup absl::cord absl::synchronization)
-set_source_files_properties(settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(internal/settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

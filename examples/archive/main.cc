@@ -17,8 +17,8 @@
 #include "daybook/erasure/sweep.h"
 #include "daybook/projection/states.h"
 #include "daybook/subscriptions/serve.h"
-#include "daybook/topics/bus_figures.h"
-#include "daybook/topics/kafka_settings.h"
+#include "daybook/topics/internal/bus_figures.h"
+#include "daybook/topics/internal/kafka_settings.h"
 
 DAYBOOK_FLAG(std::vector<std::string>, topics, "Archive", {}, "the topics to archive, separated by commas");
 DAYBOOK_FLAG(std::vector<std::string>, forget_positions, "Archive", {},

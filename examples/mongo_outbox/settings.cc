@@ -13,7 +13,7 @@
 #include "daybook/base/internal/secret_file.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/topics/kafka_settings.h"
+#include "daybook/topics/internal/kafka_settings.h"
 
 DAYBOOK_FLAG(std::string, uri, "MongoDB", "", "the connection string of the replica set");
 DAYBOOK_FLAG(std::string, password_file, "MongoDB", "", "a file with the password of the user in --uri");

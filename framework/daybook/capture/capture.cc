@@ -27,7 +27,7 @@
 #include "daybook/capture/live_settings.h"
 #include "daybook/capture/running_missing_rows.h"
 #include "daybook/capture/stored_missing_rows.h"
-#include "daybook/topics/kafka_settings.h"
+#include "daybook/topics/internal/kafka_settings.h"
 
 DAYBOOK_FLAG(
     std::string, records, "Capture", "",

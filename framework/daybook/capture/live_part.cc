@@ -21,7 +21,7 @@
 #include "daybook/capture/missing_rows_page.h"
 #include "daybook/capture/source_watch.h"
 #include "daybook/observe/internal/lag_watch.h"
-#include "daybook/topics/bus_figures.h"
+#include "daybook/topics/internal/bus_figures.h"
 #include "daybook/topics/internal/topic_copies.h"
 
 namespace daybook::capture {

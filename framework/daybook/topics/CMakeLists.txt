@@ -1,9 +1,9 @@
 # The roles that use Kafka: clusters, commands from topics, events to topics, read models from topics.
 daybook_module(topics
-  HEADERS bus_figures.h cluster.h cluster_import.h cluster_page.h cluster_report.h cluster_watch.h copy_folders.h
-          kafka.h kafka_settings.h listen.h store_folders.h
-  SOURCES bus_figures.cc cluster.cc cluster_import.cc cluster_page.cc cluster_report.cc cluster_watch.cc
-          copy_folders.cc kafka.cc kafka_settings.cc listen.cc store_folders.cc
+  HEADERS internal/bus_figures.h cluster.h internal/cluster/cluster_import.h internal/cluster/cluster_page.h internal/cluster/cluster_report.h internal/cluster/cluster_watch.h internal/cluster/copy_folders.h
+          kafka.h internal/kafka_settings.h listen.h internal/cluster/store_folders.h
+  SOURCES internal/bus_figures.cc cluster.cc internal/cluster/cluster_import.cc internal/cluster/cluster_page.cc internal/cluster/cluster_report.cc internal/cluster/cluster_watch.cc
+          internal/cluster/copy_folders.cc kafka.cc internal/kafka_settings.cc listen.cc internal/cluster/store_folders.cc
           internal/oidc_tokens.cc internal/schemas_topic.cc internal/topic_copies.cc
           internal/cluster/backup_catch_up.cc internal/cluster/borrowed_replicas.cc
           internal/cluster/checkpoint_advance.cc internal/cluster/cluster_probes.cc internal/cluster/expired_replica.cc
@@ -23,7 +23,7 @@ daybook_module(topics
   PRIVATE daybook::console daybook::cluster daybook::cluster_data daybook::erasure daybook::forwarding daybook::rocks
           daybook::topic_source absl::synchronization Boost::json)
 # A program has the settings of the objects that it links, so each of these is an object of its own.
-set_source_files_properties(cluster.cc kafka.cc kafka_settings.cc listen.cc internal/publish/forget_positions.cc
+set_source_files_properties(cluster.cc kafka.cc internal/kafka_settings.cc listen.cc internal/publish/forget_positions.cc
                             internal/publish/topic_settings.cc internal/query/query_settings.cc
                             internal/query/writes_settings.cc
                             PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

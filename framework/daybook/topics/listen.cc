@@ -24,7 +24,7 @@
 #include "daybook/bus/internal/repeat_finder.h"
 #include "daybook/subscriptions/internal/listener_source.h"
 #include "daybook/subscriptions/serve.h"
-#include "daybook/topics/kafka_settings.h"
+#include "daybook/topics/internal/kafka_settings.h"
 
 DAYBOOK_FLAG(std::vector<std::string>, listen_topics, "Listeners", {},
              "the event topics of each listener that reads from Kafka: NAME=TOPIC, separated by commas");

@@ -19,7 +19,7 @@
 #include "daybook/capture/live_part.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/store/internal/data_layout.h"
-#include "daybook/topics/kafka_settings.h"
+#include "daybook/topics/internal/kafka_settings.h"
 
 DAYBOOK_FLAG(bool, gateway_only, "Gateway", false,
              "run as a gateway, which has no log and no API, and publishes the captured changes as commands");

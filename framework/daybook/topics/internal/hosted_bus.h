@@ -6,7 +6,7 @@
 #include "daybook/app/host.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/kafka/kafka_bus.h"
-#include "daybook/topics/bus_figures.h"
+#include "daybook/topics/internal/bus_figures.h"
 
 namespace daybook::topics::internal {
 

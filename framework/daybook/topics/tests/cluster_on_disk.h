@@ -24,14 +24,14 @@
 #include "daybook/runtime/tests/account.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/temporary_directory.h"
-#include "daybook/topics/cluster_import.h"
-#include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/cluster/cluster_import.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
+#include "daybook/topics/internal/cluster/copy_folders.h"
 #include "daybook/topics/internal/cluster/damaged_replicas.h"
 #include "daybook/topics/internal/cluster/expired_replica.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/internal/cluster/leave_cluster.h"
-#include "daybook/topics/store_folders.h"
+#include "daybook/topics/internal/cluster/store_folders.h"
 
 // Instances with data directories, on a bus in memory.
 namespace daybook::topics::cluster_recovery_test {

@@ -1,4 +1,4 @@
-#include "daybook/topics/cluster_page.h"
+#include "daybook/topics/internal/cluster/cluster_page.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

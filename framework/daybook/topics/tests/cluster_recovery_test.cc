@@ -24,7 +24,7 @@
 #include "daybook/runtime/tests/account.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/topics/cluster_import.h"
+#include "daybook/topics/internal/cluster/cluster_import.h"
 #include "daybook/topics/internal/cluster/expired_replica.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/internal/publish/recorded_roles.h"

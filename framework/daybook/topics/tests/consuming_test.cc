@@ -20,7 +20,7 @@
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/data_fault.h"
 #include "daybook/testing/seeded_bug.h"
-#include "daybook/topics/cluster_import.h"
+#include "daybook/topics/internal/cluster/cluster_import.h"
 #include "daybook/topics/tests/cluster_instance.h"
 
 namespace daybook::listening::consuming {

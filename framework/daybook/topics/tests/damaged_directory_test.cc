@@ -18,8 +18,8 @@
 #include "daybook/store/internal/history_file.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/tool/verify_command.h"
-#include "daybook/topics/cluster_import.h"
-#include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/cluster/cluster_import.h"
+#include "daybook/topics/internal/cluster/copy_folders.h"
 
 namespace daybook::topics::damaged_directory_test {
 namespace {

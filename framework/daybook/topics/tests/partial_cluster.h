@@ -13,9 +13,9 @@
 #include "daybook/erasure/tests/patients.h"
 #include "daybook/store/internal/movable_log.h"
 #include "daybook/tool/erasures_command.h"
-#include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/cluster/backup_catch_up.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
+#include "daybook/topics/internal/cluster/copy_folders.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 
 namespace daybook::topics {

@@ -34,7 +34,7 @@
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/tool/sagas_command.h"
 #include "daybook/tool/verify_command.h"
-#include "daybook/topics/cluster_import.h"
+#include "daybook/topics/internal/cluster/cluster_import.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/cluster/relocate.h"
 

@@ -18,7 +18,7 @@
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/seeded_bug.h"
 #include "daybook/testing/temporary_directory.h"
-#include "daybook/topics/cluster_import.h"
+#include "daybook/topics/internal/cluster/cluster_import.h"
 #include "daybook/topics/internal/cluster/leave_cluster.h"
 #include "daybook/topics/internal/cluster/relocate.h"
 

@@ -13,9 +13,9 @@
 #include "daybook/bus/internal/bus.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/cluster/internal/instance.h"
-#include "daybook/topics/copy_folders.h"
 #include "daybook/topics/internal/cluster/checkpoint_advance.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
+#include "daybook/topics/internal/cluster/copy_folders.h"
 
 // An instance's replicas lag by different amounts, so a checkpoint of them can hold an effect without its cause.
 // `daybook backup` therefore has the journal applied to the checkpoint, up to one instant.

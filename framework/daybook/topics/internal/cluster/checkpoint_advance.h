@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/bus/internal/bus.h"
-#include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/cluster/copy_folders.h"
 
 namespace daybook::topics::internal {
 

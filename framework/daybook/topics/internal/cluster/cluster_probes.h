@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "daybook/app/host.h"
 #include "daybook/bus/internal/bus.h"
-#include "daybook/topics/cluster_report.h"
+#include "daybook/topics/internal/cluster/cluster_report.h"
 
 // Decides when an instance of a cluster waits, and when it ends.
 //

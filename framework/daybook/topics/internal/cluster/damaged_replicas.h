@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/cluster/internal/instance.h"
-#include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/cluster/copy_folders.h"
 
 namespace daybook::topics::internal {
 

@@ -2,7 +2,7 @@
 #define DAYBOOK_TOPICS_INTERNAL_CLUSTER_LEAVE_CLUSTER_H_
 
 #include "absl/status/status.h"
-#include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/cluster/copy_folders.h"
 #include "daybook/topics/internal/cluster/uncut_replicas.h"
 
 namespace daybook::topics::internal {

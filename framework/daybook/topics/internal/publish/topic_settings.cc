@@ -7,9 +7,9 @@
 #include "daybook/base/config.h"
 #include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/status.h"
+#include "daybook/topics/internal/kafka_settings.h"
 #include "daybook/topics/internal/publish/forget_positions.h"
 #include "daybook/topics/internal/publish/recovery.h"
-#include "daybook/topics/kafka_settings.h"
 
 DAYBOOK_FLAG(int, in_flight_max, "Topics", 4096, "maximum commands in flight; the others stay on their topics");
 DAYBOOK_FLAG(std::vector<std::string>, upstream_admin, "Topics", {},

@@ -1,4 +1,4 @@
-#include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/cluster/copy_folders.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -22,7 +22,7 @@
 #include "daybook/store/rocks/internal/scrub.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/topics/internal/cluster/damaged_replicas.h"
-#include "daybook/topics/store_folders.h"
+#include "daybook/topics/internal/cluster/store_folders.h"
 
 namespace daybook::topics {
 

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TOPICS_CLUSTER_WATCH_H_
-#define DAYBOOK_TOPICS_CLUSTER_WATCH_H_
+#ifndef DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_WATCH_H_
+#define DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_WATCH_H_
 
 #include <map>
 #include <string>
@@ -8,7 +8,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/cluster/internal/instance.h"
-#include "daybook/topics/cluster_report.h"
+#include "daybook/topics/internal/cluster/cluster_report.h"
 
 namespace daybook::topics {
 
@@ -37,4 +37,4 @@ class ClusterWatch {
 
 }  // namespace daybook::topics
 
-#endif  // DAYBOOK_TOPICS_CLUSTER_WATCH_H_
+#endif  // DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_WATCH_H_

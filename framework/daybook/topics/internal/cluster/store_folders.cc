@@ -1,4 +1,4 @@
-#include "daybook/topics/store_folders.h"
+#include "daybook/topics/internal/cluster/store_folders.h"
 
 #include <fcntl.h>
 #include <sys/file.h>

@@ -1,4 +1,4 @@
-#include "daybook/topics/cluster_import.h"
+#include "daybook/topics/internal/cluster/cluster_import.h"
 
 #include <cstdint>
 #include <filesystem>
@@ -13,7 +13,7 @@
 #include "daybook/cluster/internal/journal_import.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
-#include "daybook/topics/copy_folders.h"
+#include "daybook/topics/internal/cluster/copy_folders.h"
 #include "daybook/topics/internal/cluster/import_source.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/internal/publish/recorded_roles.h"

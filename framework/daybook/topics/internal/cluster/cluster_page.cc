@@ -1,4 +1,4 @@
-#include "daybook/topics/cluster_page.h"
+#include "daybook/topics/internal/cluster/cluster_page.h"
 
 #include <algorithm>
 #include <boost/json.hpp>

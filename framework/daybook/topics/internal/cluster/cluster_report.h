@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TOPICS_CLUSTER_REPORT_H_
-#define DAYBOOK_TOPICS_CLUSTER_REPORT_H_
+#ifndef DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_REPORT_H_
+#define DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_REPORT_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -58,4 +58,4 @@ ClusterReport ReportOn(const ClusterView& view);
 
 }  // namespace daybook::topics
 
-#endif  // DAYBOOK_TOPICS_CLUSTER_REPORT_H_
+#endif  // DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_REPORT_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TOPICS_CLUSTER_IMPORT_H_
-#define DAYBOOK_TOPICS_CLUSTER_IMPORT_H_
+#ifndef DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_IMPORT_H_
+#define DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_IMPORT_H_
 
 #include <cstddef>
 #include <string>
@@ -34,4 +34,4 @@ absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, cons
 
 }  // namespace daybook::topics
 
-#endif  // DAYBOOK_TOPICS_CLUSTER_IMPORT_H_
+#endif  // DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_IMPORT_H_

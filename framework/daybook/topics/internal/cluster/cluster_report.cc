@@ -1,4 +1,4 @@
-#include "daybook/topics/cluster_report.h"
+#include "daybook/topics/internal/cluster/cluster_report.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TOPICS_KAFKA_SETTINGS_H_
-#define DAYBOOK_TOPICS_KAFKA_SETTINGS_H_
+#ifndef DAYBOOK_TOPICS_INTERNAL_KAFKA_SETTINGS_H_
+#define DAYBOOK_TOPICS_INTERNAL_KAFKA_SETTINGS_H_
 
 #include <string_view>
 
@@ -20,4 +20,4 @@ absl::StatusOr<bus::KafkaOptions> ReadKafkaSettings(std::string_view client_id);
 
 }  // namespace daybook::topics
 
-#endif  // DAYBOOK_TOPICS_KAFKA_SETTINGS_H_
+#endif  // DAYBOOK_TOPICS_INTERNAL_KAFKA_SETTINGS_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TOPICS_BUS_FIGURES_H_
-#define DAYBOOK_TOPICS_BUS_FIGURES_H_
+#ifndef DAYBOOK_TOPICS_INTERNAL_BUS_FIGURES_H_
+#define DAYBOOK_TOPICS_INTERNAL_BUS_FIGURES_H_
 
 #include "daybook/bus/internal/bus.h"
 #include "daybook/observe/metrics.h"
@@ -15,4 +15,4 @@ bus::FiguresHandler BusFigures(observe::Metrics& metrics);
 
 }  // namespace daybook::topics
 
-#endif  // DAYBOOK_TOPICS_BUS_FIGURES_H_
+#endif  // DAYBOOK_TOPICS_INTERNAL_BUS_FIGURES_H_

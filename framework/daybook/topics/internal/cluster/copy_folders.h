@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TOPICS_COPY_FOLDERS_H_
-#define DAYBOOK_TOPICS_COPY_FOLDERS_H_
+#ifndef DAYBOOK_TOPICS_INTERNAL_CLUSTER_COPY_FOLDERS_H_
+#define DAYBOOK_TOPICS_INTERNAL_CLUSTER_COPY_FOLDERS_H_
 
 #include <cstddef>
 #include <memory>
@@ -32,4 +32,4 @@ cluster::CopyFolders CopyFoldersOf(const CopyFoldersOptions& options);
 
 }  // namespace daybook::topics
 
-#endif  // DAYBOOK_TOPICS_COPY_FOLDERS_H_
+#endif  // DAYBOOK_TOPICS_INTERNAL_CLUSTER_COPY_FOLDERS_H_

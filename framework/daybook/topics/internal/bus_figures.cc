@@ -1,4 +1,4 @@
-#include "daybook/topics/bus_figures.h"
+#include "daybook/topics/internal/bus_figures.h"
 
 #include <span>
 

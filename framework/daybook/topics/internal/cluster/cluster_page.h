@@ -1,12 +1,12 @@
-#ifndef DAYBOOK_TOPICS_CLUSTER_PAGE_H_
-#define DAYBOOK_TOPICS_CLUSTER_PAGE_H_
+#ifndef DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_PAGE_H_
+#define DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_PAGE_H_
 
 #include <cstddef>
 #include <functional>
 
 #include "daybook/http/router.h"
 #include "daybook/observe/metrics.h"
-#include "daybook/topics/cluster_report.h"
+#include "daybook/topics/internal/cluster/cluster_report.h"
 
 namespace daybook::topics {
 
@@ -22,4 +22,4 @@ void ExposeCluster(ClusterLook look, std::size_t partitions, observe::Metrics& m
 
 }  // namespace daybook::topics
 
-#endif  // DAYBOOK_TOPICS_CLUSTER_PAGE_H_
+#endif  // DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_PAGE_H_

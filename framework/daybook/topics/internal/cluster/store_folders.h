@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TOPICS_STORE_FOLDERS_H_
-#define DAYBOOK_TOPICS_STORE_FOLDERS_H_
+#ifndef DAYBOOK_TOPICS_INTERNAL_CLUSTER_STORE_FOLDERS_H_
+#define DAYBOOK_TOPICS_INTERNAL_CLUSTER_STORE_FOLDERS_H_
 
 #include <cstdint>
 #include <functional>
@@ -45,4 +45,4 @@ class StoreFolders {
 
 }  // namespace daybook::topics
 
-#endif  // DAYBOOK_TOPICS_STORE_FOLDERS_H_
+#endif  // DAYBOOK_TOPICS_INTERNAL_CLUSTER_STORE_FOLDERS_H_

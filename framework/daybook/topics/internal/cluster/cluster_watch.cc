@@ -1,4 +1,4 @@
-#include "daybook/topics/cluster_watch.h"
+#include "daybook/topics/internal/cluster/cluster_watch.h"
 
 #include <utility>
 

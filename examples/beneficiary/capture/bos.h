@@ -1,7 +1,7 @@
 #ifndef BENEFICIARY_CAPTURE_BOS_H_
 #define BENEFICIARY_CAPTURE_BOS_H_
 
-#include "daybook/capture/database.h"
+#include "daybook/capture/internal/database.h"
 
 namespace beneficiary {
 

@@ -8,14 +8,14 @@ if(TARGET avro::avro)
   set(avro_test tests/avro_test.cc)
 endif()
 daybook_module(capture
-  HEADERS capture.h connector_watch.h database.h dead_letter_files.h executor_sink.h file_feed.h first_snapshot.h
-          gateway_letters.h gateway_status.h instance_gateway.h live_gateway.h live_part.h
-          live_settings.h missing_rows.h missing_rows_page.h output_records.h replay.h running_missing_rows.h
-          source_watch.h stored_missing_rows.h topic_publisher.h transaction_traces.h
-  SOURCES capture.cc connector_watch.cc database.cc dead_letter_files.cc executor_sink.cc file_feed.cc
-          first_snapshot.cc gateway_letters.cc gateway_status.cc instance_gateway.cc live_gateway.cc
-          live_part.cc live_settings.cc missing_rows.cc missing_rows_page.cc output_records.cc replay.cc
-          running_missing_rows.cc source_watch.cc stored_missing_rows.cc topic_publisher.cc transaction_traces.cc
+  HEADERS capture.h internal/connector_watch.h internal/database.h internal/dead_letter_files.h internal/executor_sink.h internal/file_feed.h internal/first_snapshot.h
+          internal/gateway_letters.h internal/gateway_status.h internal/instance_gateway.h internal/live_gateway.h internal/live_part.h
+          internal/live_settings.h internal/missing_rows.h internal/missing_rows_page.h internal/output_records.h internal/replay.h internal/running_missing_rows.h
+          internal/source_watch.h internal/stored_missing_rows.h internal/topic_publisher.h internal/transaction_traces.h
+  SOURCES capture.cc internal/connector_watch.cc internal/database.cc internal/dead_letter_files.cc internal/executor_sink.cc internal/file_feed.cc
+          internal/first_snapshot.cc internal/gateway_letters.cc internal/gateway_status.cc internal/instance_gateway.cc internal/live_gateway.cc
+          internal/live_part.cc internal/live_settings.cc internal/missing_rows.cc internal/missing_rows_page.cc internal/output_records.cc internal/replay.cc
+          internal/running_missing_rows.cc internal/source_watch.cc internal/stored_missing_rows.cc internal/topic_publisher.cc internal/transaction_traces.cc
           internal/gateway_role.cc internal/incomplete_page.cc internal/live_inputs.cc internal/log_lineage.cc
           internal/avro_records.cc internal/connector_guard.cc internal/schema_registry.cc ${avro_source}
   PUBLIC daybook::app daybook::bus daybook::bus_runtime daybook::cdc daybook::kafka daybook::observe daybook::store
@@ -23,7 +23,7 @@ daybook_module(capture
   PRIVATE daybook::erasure daybook::http daybook::rocks Boost::json absl::synchronization protobuf::libprotobuf
           ${avro_library})
 # A program has the settings of the objects that it links, so each of these is an object of its own.
-set_source_files_properties(capture.cc live_settings.cc internal/gateway_role.cc
+set_source_files_properties(capture.cc internal/live_settings.cc internal/gateway_role.cc
                             PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # Avro's header defines macros with common names.
 set_source_files_properties(${avro_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "daybook/app/extension.h"
-#include "daybook/capture/database.h"
+#include "daybook/capture/internal/database.h"
 
 namespace daybook::capture {
 

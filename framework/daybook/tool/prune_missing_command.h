@@ -6,7 +6,7 @@
 namespace daybook::tool {
 
 // `daybook prune-missing`: shows the rows that a full snapshot of a captured database no longer has, and has the
-// gateway forget them (capture/missing_rows_page.h). Thread safety: a free function.
+// gateway forget them (capture/internal/missing_rows_page.h). Thread safety: a free function.
 Subcommand PruneMissingCommand();
 
 }  // namespace daybook::tool

@@ -20,7 +20,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/bus/kafka/tests/broker.h"
-#include "daybook/capture/topic_publisher.h"
+#include "daybook/capture/internal/topic_publisher.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::live_test {

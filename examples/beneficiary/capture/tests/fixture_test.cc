@@ -5,7 +5,7 @@
 
 #include "beneficiary/capture/bos.h"
 #include "beneficiary/capture/tests/fixtures.h"
-#include "daybook/capture/instance_gateway.h"
+#include "daybook/capture/internal/instance_gateway.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/testing/temporary_directory.h"
 

@@ -7,7 +7,7 @@
 
 #include "beneficiary/capture/bos.h"
 #include "beneficiary/capture/tests/live_kit.h"
-#include "daybook/capture/gateway_status.h"
+#include "daybook/capture/internal/gateway_status.h"
 #include "daybook/observe/metrics.h"
 #include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/forwarding_bus.h"

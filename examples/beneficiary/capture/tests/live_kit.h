@@ -13,7 +13,7 @@
 #include "beneficiary/capture/tests/fixtures.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/bus/internal/command_record.h"
-#include "daybook/capture/live_gateway.h"
+#include "daybook/capture/internal/live_gateway.h"
 #include "daybook/store/key_value.h"
 #include "daybook/store/tests/passing_key_value.h"
 #include "daybook/testing/eventually.h"

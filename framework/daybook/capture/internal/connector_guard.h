@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/capture/connector_watch.h"
+#include "daybook/capture/internal/connector_watch.h"
 #include "daybook/store/key_value.h"
 
 namespace daybook::capture::internal {

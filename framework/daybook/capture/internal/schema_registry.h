@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/base/internal/secret_file.h"
 #include "daybook/base/internal/url.h"
-#include "daybook/capture/live_gateway.h"
+#include "daybook/capture/internal/live_gateway.h"
 #include "daybook/http/client.h"
 
 namespace daybook::capture::internal {

@@ -16,7 +16,7 @@
 #include "daybook/app/tests/parcel.h"
 #include "daybook/base/config.h"
 #include "daybook/bus/internal/direct_capture.h"
-#include "daybook/capture/instance_gateway.h"
+#include "daybook/capture/internal/instance_gateway.h"
 #include "daybook/capture/tests/parcel_database.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/runtime/internal/last_recorded_at.h"

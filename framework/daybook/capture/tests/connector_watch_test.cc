@@ -1,4 +1,4 @@
-#include "daybook/capture/connector_watch.h"
+#include "daybook/capture/internal/connector_watch.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/bus/internal/send_and_wait.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/capture/live_gateway.h"
+#include "daybook/capture/internal/live_gateway.h"
 #include "daybook/capture/tests/parcel_database.h"
 #include "daybook/http/server.h"
 #include "daybook/testing/eventually.h"

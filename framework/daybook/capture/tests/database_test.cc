@@ -1,4 +1,4 @@
-#include "daybook/capture/database.h"
+#include "daybook/capture/internal/database.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

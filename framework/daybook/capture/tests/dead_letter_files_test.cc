@@ -1,4 +1,4 @@
-#include "daybook/capture/dead_letter_files.h"
+#include "daybook/capture/internal/dead_letter_files.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "daybook/capture/first_snapshot.h"
+#include "daybook/capture/internal/first_snapshot.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -6,8 +6,8 @@
 
 #include "daybook/bus/internal/consumer.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/capture/gateway_status.h"
-#include "daybook/capture/running_missing_rows.h"
+#include "daybook/capture/internal/gateway_status.h"
+#include "daybook/capture/internal/running_missing_rows.h"
 #include "daybook/capture/tests/parcel_database.h"
 
 namespace daybook::capture {

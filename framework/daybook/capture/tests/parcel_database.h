@@ -1,7 +1,7 @@
 #ifndef DAYBOOK_CAPTURE_TESTS_PARCEL_DATABASE_H_
 #define DAYBOOK_CAPTURE_TESTS_PARCEL_DATABASE_H_
 
-#include "daybook/capture/database.h"
+#include "daybook/capture/internal/database.h"
 
 namespace daybook::capture {
 

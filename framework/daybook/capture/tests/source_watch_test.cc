@@ -1,4 +1,4 @@
-#include "daybook/capture/source_watch.h"
+#include "daybook/capture/internal/source_watch.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

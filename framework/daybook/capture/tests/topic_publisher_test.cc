@@ -1,4 +1,4 @@
-#include "daybook/capture/topic_publisher.h"
+#include "daybook/capture/internal/topic_publisher.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "daybook/capture/transaction_traces.h"
+#include "daybook/capture/internal/transaction_traces.h"
 
 #include <gtest/gtest.h>
 

@@ -13,7 +13,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/process/call.h"
 #include "daybook/process/testing/simulation.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/process_spec.h"
 
 namespace accounts {

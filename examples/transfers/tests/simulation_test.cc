@@ -9,7 +9,7 @@
 
 #include "absl/flags/flag.h"
 #include "absl/flags/parse.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "transfers/tests/simulated_switch.h"
 
 ABSL_FLAG(std::uint64_t, seed, std::random_device()(), "of the first run");

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::testing {
 namespace {

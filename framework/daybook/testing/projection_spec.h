@@ -19,7 +19,7 @@
 #include "daybook/core/aggregate.h"
 #include "daybook/core/projection.h"
 #include "daybook/projection/folding.h"
-#include "daybook/testing/fake_ids.h"
+#include "daybook/testing/internal/fake_ids.h"
 
 namespace daybook::testing {
 

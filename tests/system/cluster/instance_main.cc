@@ -12,7 +12,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "tests/system/cluster/instance.h"
 
 namespace {

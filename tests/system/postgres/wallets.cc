@@ -19,7 +19,7 @@
 #include "daybook/erasure/sweep.h"
 #include "daybook/postgres/database.h"
 #include "daybook/projection/states.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/topics/cluster.h"
 #include "daybook/topics/kafka.h"
 #include "wallets/v1/wallets.pb.h"

@@ -12,7 +12,7 @@
 #include "daybook/base/internal/check.h"
 #include "daybook/base/status.h"
 #include "daybook/cdc/internal/record_file.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::cdc_test {
 namespace {

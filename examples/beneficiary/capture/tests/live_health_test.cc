@@ -9,8 +9,8 @@
 #include "beneficiary/capture/tests/live_kit.h"
 #include "daybook/capture/internal/gateway_status.h"
 #include "daybook/observe/metrics.h"
-#include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/forwarding_bus.h"
+#include "daybook/testing/internal/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::live_test {

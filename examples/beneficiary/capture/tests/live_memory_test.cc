@@ -14,8 +14,8 @@
 #include "daybook/capture/internal/gateway_letters.h"
 #include "daybook/capture/internal/gateway_status.h"
 #include "daybook/capture/internal/running_missing_rows.h"
-#include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/forwarding_bus.h"
+#include "daybook/testing/internal/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::live_test {

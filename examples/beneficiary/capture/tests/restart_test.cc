@@ -7,7 +7,7 @@
 #include "beneficiary/capture/tests/fixtures.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/store/tests/passing_key_value.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::cdc_test {
 namespace {

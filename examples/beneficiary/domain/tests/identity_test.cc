@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "daybook/base/internal/uuid_source.h"
-#include "daybook/testing/fake_ids.h"
+#include "daybook/testing/internal/fake_ids.h"
 
 namespace beneficiary {
 namespace {

@@ -21,7 +21,7 @@
 #include "daybook/bus/internal/source_owner.h"
 #include "daybook/cloudevents/internal/binary_mode.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/forgetting_bus.h"
+#include "daybook/testing/internal/forgetting_bus.h"
 #include "daybook/topics/tests/topic_service.h"
 
 namespace beneficiary {

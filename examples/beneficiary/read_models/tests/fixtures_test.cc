@@ -6,7 +6,7 @@
 #include "beneficiary/read_models/tests/view_log.h"
 #include "daybook/base/hash.h"
 #include "daybook/store/rocks/rocks_key_value.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace beneficiary {

@@ -19,8 +19,8 @@
 #include "daybook/app/tests/courses.h"
 #include "daybook/app/verify.h"
 #include "daybook/http/internal/query.h"
-#include "daybook/testing/data_fault.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::app::owned {
 namespace {

@@ -18,9 +18,9 @@
 #include "daybook/app/tests/recipes.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/base/status.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/temporary_directory.h"
 
 // A service with an outbox, on a clock that the tests move.

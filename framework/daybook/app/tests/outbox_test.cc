@@ -22,8 +22,8 @@
 #include "daybook/http/testing/client.h"
 #include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/testing/outbox_spec.h"
-#include "daybook/testing/seeded_bug.h"
 #include "daybook/v1/stored_schemas.pb.h"
 
 namespace recipes_test {

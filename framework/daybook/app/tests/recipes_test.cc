@@ -16,9 +16,9 @@
 #include "daybook/app/app.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/projection/internal/event_source.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/spec.h"
 #include "daybook/testing/temporary_directory.h"
 

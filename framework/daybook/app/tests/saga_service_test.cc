@@ -21,8 +21,8 @@
 #include "daybook/app/tests/back_office.h"
 #include "daybook/http/server.h"
 #include "daybook/http/testing/client.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/temporary_directory.h"
 
 DAYBOOK_PARTNER(Bank, bank);  // --bank_url, --bank_token_file and --bank_timeout

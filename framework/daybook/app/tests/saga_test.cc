@@ -11,9 +11,9 @@
 #include "daybook/app/tests/back_office.h"
 #include "daybook/base/clock.h"
 #include "daybook/process/testing/simulation.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/testing/process_spec.h"
-#include "daybook/testing/seeded_bug.h"
 
 namespace saga_test {
 namespace {

@@ -20,9 +20,9 @@
 #include "daybook/base/reason.h"
 #include "daybook/core/projection.h"
 #include "daybook/http/testing/client.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/temporary_directory.h"
 #include "ticks_test/v1/ledger.pb.h"
 

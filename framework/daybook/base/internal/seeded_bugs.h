@@ -5,7 +5,7 @@
 #include <string_view>
 
 // Known bugs that can be put back, to show that the tests see them (CONTRIBUTING.md). Code asks
-// whether one is on; only testing/seeded_bug.h puts one on.
+// whether one is on; only testing/internal/seeded_bug.h puts one on.
 //
 //   if (internal::SeededBug("ack_before_sync")) [[unlikely]] Answer(batch);
 //

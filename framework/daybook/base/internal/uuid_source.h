@@ -11,7 +11,7 @@
 
 namespace daybook {
 
-// Makes new unique ids. Tests give a counting one (testing/fake_ids.h).
+// Makes new unique ids. Tests give a counting one (testing/internal/fake_ids.h).
 //
 // Thread safety: every method from any thread.
 class UuidSource {

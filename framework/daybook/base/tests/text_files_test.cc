@@ -13,8 +13,8 @@
 #include "daybook/base/internal/secret_file.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/internal/tls.h"
+#include "daybook/testing/internal/test_certificates.h"
 #include "daybook/testing/temporary_directory.h"
-#include "daybook/testing/test_certificates.h"
 
 DAYBOOK_FLAG(std::string, text_dir, "Text", "", "a directory");
 DAYBOOK_FLAG(std::string, text_password, "Text", "", "a password");

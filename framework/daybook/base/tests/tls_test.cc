@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "daybook/testing/test_certificates.h"
+#include "daybook/testing/internal/test_certificates.h"
 
 namespace daybook {
 namespace {

@@ -31,7 +31,7 @@ struct Figure {
 using FiguresHandler = std::function<void(std::span<const Figure>)>;
 
 // Topics of records between processes: Kafka (bus/kafka/kafka_bus.h), or the same within one process for tests and the
-// embedded default (bus/memory/internal/memory_bus.h). testing/bus_contract.h is the suite that both pass.
+// embedded default (bus/memory/internal/memory_bus.h). testing/internal/bus_contract.h is the suite that both pass.
 //
 //   std::unique_ptr<Bus> bus = *OpenKafkaBus({.brokers = "127.0.0.1:9092"});
 //   auto consumer = *bus->NewConsumer({.name = "query"});

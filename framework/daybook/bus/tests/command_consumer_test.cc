@@ -14,8 +14,8 @@
 #include "daybook/bus/tests/published_log.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/runtime/tests/harness.h"
-#include "daybook/testing/forgetting_bus.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/forgetting_bus.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::bus {
 namespace {

@@ -5,8 +5,8 @@
 #include "daybook/bus/internal/event_publisher.h"
 #include "daybook/bus/tests/crashing_bus.h"
 #include "daybook/bus/tests/published_log.h"
-#include "daybook/testing/data_fault.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::bus {
 namespace {

@@ -18,8 +18,8 @@
 #include "daybook/bus/tests/crashing_bus.h"
 #include "daybook/bus/tests/published_log.h"
 #include "daybook/codec/internal/envelope.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/forwarding_bus.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::bus {
 namespace {

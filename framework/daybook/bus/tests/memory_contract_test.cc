@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "daybook/bus/memory/internal/memory_bus.h"
-#include "daybook/testing/bus_contract.h"
+#include "daybook/testing/internal/bus_contract.h"
 
 namespace daybook::bus {
 namespace {

@@ -13,8 +13,8 @@
 #include "daybook/bus/internal/topic_event_source.h"
 #include "daybook/bus/tests/topic_log.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/forgetting_bus.h"
 #include "daybook/testing/forwarding_bus.h"
+#include "daybook/testing/internal/forgetting_bus.h"
 
 namespace daybook::bus {
 namespace {

@@ -19,7 +19,7 @@
 #include "daybook/projection/tests/account_log.h"
 #include "daybook/projection/tests/failing_key_value.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/forgetting_bus.h"
+#include "daybook/testing/internal/forgetting_bus.h"
 
 namespace daybook::bus {
 namespace {

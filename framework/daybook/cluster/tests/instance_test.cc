@@ -21,9 +21,9 @@
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/store/memory/memory_event_store.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forwarding_bus.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/tests/reserved_address.h"
 
 namespace daybook::cluster::instance_test {

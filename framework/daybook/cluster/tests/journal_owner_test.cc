@@ -14,7 +14,7 @@
 #include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cluster/internal/journal_rules.h"
 #include "daybook/cluster/tests/instance.h"
-#include "daybook/testing/fake_ids.h"
+#include "daybook/testing/internal/fake_ids.h"
 
 namespace daybook::cluster {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "daybook/base/hash.h"
 #include "daybook/base/strings.h"
-#include "daybook/testing/fake_ids.h"
+#include "daybook/testing/internal/fake_ids.h"
 
 namespace daybook::cluster {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "daybook/testing/fake_ids.h"
+#include "daybook/testing/internal/fake_ids.h"
 
 namespace daybook::cluster {
 namespace {

@@ -20,8 +20,8 @@
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/store/memory/memory_event_store.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::cluster::member_test {
 namespace {

@@ -25,7 +25,7 @@
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::cluster::peer_logs_test {
 namespace {

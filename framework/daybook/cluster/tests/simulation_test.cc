@@ -29,8 +29,8 @@
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/runtime/tests/passing_store.h"
 #include "daybook/store/memory/memory_event_store.h"
-#include "daybook/testing/data_fault.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::cluster::simulation_test {
 namespace {

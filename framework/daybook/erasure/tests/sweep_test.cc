@@ -11,7 +11,7 @@
 #include "daybook/process/saga.h"
 #include "daybook/projection/internal/rebuilds.h"
 #include "daybook/subscriptions/serve.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::erasure {
 namespace {

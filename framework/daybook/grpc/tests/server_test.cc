@@ -21,7 +21,7 @@
 #include "daybook/grpc/internal/status.h"
 #include "daybook/grpc/unary_call.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/test_certificates.h"
+#include "daybook/testing/internal/test_certificates.h"
 
 namespace daybook::rpc {
 namespace {

@@ -15,7 +15,7 @@
 #include "daybook/http/server.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/test_certificates.h"
+#include "daybook/testing/internal/test_certificates.h"
 
 namespace daybook::http {
 

@@ -21,10 +21,10 @@
 #include "daybook/runtime/command_batch.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::process {
 namespace {

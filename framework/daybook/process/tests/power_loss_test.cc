@@ -19,10 +19,10 @@
 #include "daybook/process/internal/process_runner.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/store/rocks/internal/rocks_file_system.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
 #include "daybook/testing/fault_file_system.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::process {

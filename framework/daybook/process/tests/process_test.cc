@@ -13,9 +13,9 @@
 #include "daybook/runtime/tests/account.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/spec.h"
 
 namespace daybook::process {

@@ -19,8 +19,8 @@
 #include "daybook/runtime/tests/passing_store.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::process {
 namespace {

@@ -10,7 +10,7 @@
 #include "daybook/projection/internal/checkpoint.h"
 #include "daybook/projection/internal/keys.h"
 #include "daybook/projection/tests/account_log.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::projection {
 namespace {

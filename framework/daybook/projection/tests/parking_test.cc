@@ -5,7 +5,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/projection/tests/failing_key_value.h"
 #include "daybook/projection/tests/picky.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::projection {
 namespace {

@@ -8,8 +8,8 @@
 #include "daybook/projection/projector.h"
 #include "daybook/projection/tests/account_log.h"
 #include "daybook/projection/tests/failing_key_value.h"
-#include "daybook/testing/data_fault.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::projection {
 namespace {

@@ -13,8 +13,8 @@
 #include "daybook/projection/tests/account_log.h"
 #include "daybook/projection/tests/failing_key_value.h"
 #include "daybook/projection/tests/picky.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::projection {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/synchronization/notification.h"
 #include "daybook/base/reason.h"
 #include "daybook/projection/tests/account_log.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::projection {
 namespace {

@@ -14,8 +14,8 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/projection/internal/row_index.h"
 #include "daybook/store/memory/memory_key_value.h"
-#include "daybook/testing/data_fault.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::projection::internal {
 namespace {

@@ -11,8 +11,8 @@
 #include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
 #include "daybook/runtime/tests/harness.h"
-#include "daybook/testing/data_fault.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::runtime {
 namespace {

@@ -17,7 +17,7 @@
 #include "daybook/runtime/tests/account.h"
 #include "daybook/runtime/tests/tested_store.h"
 #include "daybook/testing/fake_clock.h"
-#include "daybook/testing/fake_ids.h"
+#include "daybook/testing/internal/fake_ids.h"
 
 namespace daybook::runtime {
 

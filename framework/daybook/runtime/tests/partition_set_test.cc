@@ -17,7 +17,7 @@
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/runtime/tests/named.h"
 #include "daybook/store/memory/memory_event_store.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::runtime {
 namespace {

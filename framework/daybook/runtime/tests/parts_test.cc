@@ -15,8 +15,8 @@
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/runtime/tests/named.h"
 #include "daybook/store/rocks/internal/rocks_file_system.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/fault_file_system.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::runtime {

@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/runtime/tests/harness.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::runtime {
 namespace {

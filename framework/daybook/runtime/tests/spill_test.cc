@@ -36,9 +36,9 @@
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/runtime/tests/passing_store.h"
 #include "daybook/store/event_store.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/fake_clock.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::runtime {

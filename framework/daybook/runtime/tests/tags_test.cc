@@ -18,7 +18,7 @@
 #include "daybook/runtime/tests/named.h"
 #include "daybook/runtime/tests/passing_store.h"
 #include "daybook/runtime/tests/tested_store.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/testing/spec.h"
 
 namespace daybook::runtime {

@@ -15,8 +15,8 @@
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/runtime/tests/passing_store.h"
 #include "daybook/runtime/tests/tested_store.h"
-#include "daybook/testing/data_fault.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::runtime {
 namespace {

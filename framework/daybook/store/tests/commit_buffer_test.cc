@@ -13,7 +13,7 @@
 #include "daybook/store/rocks/internal/commit_tap.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/testing/fake_clock.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::store::internal::commit_buffer_test {

@@ -8,7 +8,7 @@
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/fake_clock.h"
-#include "daybook/testing/test_certificates.h"
+#include "daybook/testing/internal/test_certificates.h"
 
 DAYBOOK_DECLARE_FLAG(std::vector<std::string>, listen);
 DAYBOOK_DECLARE_FLAG(std::vector<std::string>, listen_metadata);

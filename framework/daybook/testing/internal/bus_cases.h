@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "daybook/bus/internal/bus.h"
-#include "daybook/testing/bus_contract.h"
+#include "daybook/testing/internal/bus_contract.h"
 
 // What the files of the bus's contract share.
 namespace daybook::testing::internal {

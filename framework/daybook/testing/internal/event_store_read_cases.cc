@@ -2,7 +2,7 @@
 #include <atomic>
 #include <thread>
 
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/internal/event_store_cases.h"
 
 namespace daybook::testing::internal {

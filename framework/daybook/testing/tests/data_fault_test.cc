@@ -1,4 +1,4 @@
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 #include <gtest/gtest-spi.h>
 #include <gtest/gtest.h>

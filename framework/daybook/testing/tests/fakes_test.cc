@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "daybook/testing/fake_clock.h"
-#include "daybook/testing/fake_ids.h"
+#include "daybook/testing/internal/fake_ids.h"
 
 namespace daybook::testing {
 namespace {

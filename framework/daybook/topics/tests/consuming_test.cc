@@ -18,8 +18,8 @@
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/subscriptions/tests/listening.h"
-#include "daybook/testing/data_fault.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/topics/internal/cluster/cluster_import.h"
 #include "daybook/topics/tests/cluster_instance.h"
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "daybook/testing/data_fault.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/tool/backup_command.h"
 #include "daybook/tool/models_command.h"
 #include "daybook/topics/tests/partial_cluster.h"

@@ -17,7 +17,7 @@
 #include "daybook/process/tests/relay.h"
 #include "daybook/store/internal/movable_log.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/tests/cluster_instance.h"
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/testing/forgetting_bus.h"
+#include "daybook/testing/internal/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/testing/tests/reserved_address.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"

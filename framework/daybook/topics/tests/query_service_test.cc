@@ -18,7 +18,7 @@
 #include "daybook/http/testing/client.h"
 #include "daybook/subscriptions/serve.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/forgetting_bus.h"
+#include "daybook/testing/internal/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/testing/tests/reserved_address.h"
 #include "daybook/topics/internal/query/query_role.h"

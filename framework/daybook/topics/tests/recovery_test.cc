@@ -25,7 +25,7 @@
 #include "daybook/runtime/tests/named.h"
 #include "daybook/store/internal/history.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/forgetting_bus.h"
+#include "daybook/testing/internal/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/internal/query/followed_history.h"
 #include "daybook/topics/tests/topic_service.h"

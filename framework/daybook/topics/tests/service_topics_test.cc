@@ -11,7 +11,7 @@
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/runtime/tests/named.h"
 #include "daybook/store/rocks/rocks_event_store.h"
-#include "daybook/testing/forgetting_bus.h"
+#include "daybook/testing/internal/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/internal/publish/stage_status.h"
 #include "daybook/topics/tests/topic_service.h"

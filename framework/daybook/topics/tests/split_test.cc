@@ -16,7 +16,7 @@
 #include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/internal/cluster/cluster_import.h"
 #include "daybook/topics/internal/cluster/leave_cluster.h"

@@ -2,7 +2,7 @@
 #include <iostream>
 
 #include "daybook/codec/event_codec.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "meter.h"
 
 int main() {

@@ -19,7 +19,7 @@
 #include "daybook/process/saga.h"
 #include "daybook/projection/states.h"
 #include "daybook/subscriptions/serve.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/topics/cluster.h"
 #include "daybook/topics/kafka.h"
 #include "daybook/topics/listen.h"

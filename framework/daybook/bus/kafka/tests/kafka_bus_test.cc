@@ -21,8 +21,8 @@
 #include "daybook/bus/internal/interruptible.h"
 #include "daybook/bus/kafka/internal/properties.h"
 #include "daybook/bus/kafka/tests/broker.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::bus {
 namespace {

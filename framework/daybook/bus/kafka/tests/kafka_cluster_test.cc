@@ -18,8 +18,8 @@
 #include "daybook/bus/internal/kept_topic.h"
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/bus/kafka/tests/cluster.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::bus {
 namespace {

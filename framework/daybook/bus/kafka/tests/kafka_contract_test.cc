@@ -5,7 +5,7 @@
 
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/bus/kafka/tests/broker.h"
-#include "daybook/testing/bus_contract.h"
+#include "daybook/testing/internal/bus_contract.h"
 
 namespace daybook::bus {
 namespace {

@@ -20,8 +20,8 @@
 #include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/bus/kafka/tests/broker.h"
 #include "daybook/bus/kafka/tests/lost_answers.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::bus {

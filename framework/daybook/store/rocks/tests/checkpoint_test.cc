@@ -14,7 +14,7 @@
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::store {
 namespace {

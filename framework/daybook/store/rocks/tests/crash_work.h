@@ -11,8 +11,8 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/fault_file_system.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::store {
 

@@ -22,9 +22,9 @@
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::store {
 namespace {

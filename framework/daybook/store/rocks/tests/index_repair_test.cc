@@ -17,7 +17,7 @@
 #include "daybook/store/rocks/internal/index_damage.h"
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::store {
 namespace {

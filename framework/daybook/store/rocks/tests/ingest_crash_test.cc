@@ -7,7 +7,7 @@
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/crash_work.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/seeded_bug.h"
 
 namespace daybook::store {
 namespace {

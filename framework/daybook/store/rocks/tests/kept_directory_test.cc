@@ -15,8 +15,8 @@
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/store/rocks/tests/crash_everywhere.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/fault_file_system.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::store {

@@ -18,8 +18,8 @@
 #include "daybook/store/rocks/internal/rocks_checkpoint.h"
 #include "daybook/store/rocks/internal/rocks_key_value_impl.h"
 #include "daybook/store/rocks/rocks_key_value.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/fault_file_system.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::store {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::store::internal {
 namespace {

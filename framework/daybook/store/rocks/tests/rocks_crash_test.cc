@@ -11,7 +11,7 @@
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/crash_work.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
-#include "daybook/testing/data_fault.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::store {
 namespace {

@@ -16,8 +16,8 @@
 #include "daybook/store/rocks/internal/rocks_file_system.h"
 #include "daybook/store/rocks/internal/rocks_key_value_impl.h"
 #include "daybook/store/rocks/rocks_event_store.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/fault_file_system.h"
+#include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::store {

@@ -18,9 +18,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/store/rocks/internal/rocks_key_value_impl.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/fault_file_system.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::store {

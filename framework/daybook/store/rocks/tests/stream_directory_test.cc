@@ -27,8 +27,8 @@
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
 #include "daybook/store/rocks/tests/crash_everywhere.h"
 #include "daybook/store/rocks/tests/fault_rig.h"
-#include "daybook/testing/data_fault.h"
-#include "daybook/testing/seeded_bug.h"
+#include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::store {

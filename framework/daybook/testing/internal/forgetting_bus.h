@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TESTING_FORGETTING_BUS_H_
-#define DAYBOOK_TESTING_FORGETTING_BUS_H_
+#ifndef DAYBOOK_TESTING_INTERNAL_FORGETTING_BUS_H_
+#define DAYBOOK_TESTING_INTERNAL_FORGETTING_BUS_H_
 
 #include <algorithm>
 #include <deque>
@@ -80,4 +80,4 @@ inline std::unique_ptr<bus::Bus> NewForgettingMemoryBus() {
 
 }  // namespace daybook::testing
 
-#endif  // DAYBOOK_TESTING_FORGETTING_BUS_H_
+#endif  // DAYBOOK_TESTING_INTERNAL_FORGETTING_BUS_H_

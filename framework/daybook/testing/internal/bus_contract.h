@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TESTING_BUS_CONTRACT_H_
-#define DAYBOOK_TESTING_BUS_CONTRACT_H_
+#ifndef DAYBOOK_TESTING_INTERNAL_BUS_CONTRACT_H_
+#define DAYBOOK_TESTING_INTERNAL_BUS_CONTRACT_H_
 
 #include <functional>
 #include <memory>
@@ -32,4 +32,4 @@ bool RegisterBusContract(const std::string& suite, const BusHarnessFactory& fact
 
 }  // namespace daybook::testing
 
-#endif  // DAYBOOK_TESTING_BUS_CONTRACT_H_
+#endif  // DAYBOOK_TESTING_INTERNAL_BUS_CONTRACT_H_

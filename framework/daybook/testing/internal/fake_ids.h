@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TESTING_FAKE_IDS_H_
-#define DAYBOOK_TESTING_FAKE_IDS_H_
+#ifndef DAYBOOK_TESTING_INTERNAL_FAKE_IDS_H_
+#define DAYBOOK_TESTING_INTERNAL_FAKE_IDS_H_
 
 #include <array>
 #include <atomic>
@@ -48,4 +48,4 @@ inline CommandId NumberedCommandId(std::uint64_t number) { return CommandId(Fake
 
 }  // namespace daybook::testing
 
-#endif  // DAYBOOK_TESTING_FAKE_IDS_H_
+#endif  // DAYBOOK_TESTING_INTERNAL_FAKE_IDS_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TESTING_DATA_FAULT_H_
-#define DAYBOOK_TESTING_DATA_FAULT_H_
+#ifndef DAYBOOK_TESTING_INTERNAL_DATA_FAULT_H_
+#define DAYBOOK_TESTING_INTERNAL_DATA_FAULT_H_
 
 #include <string>
 #include <string_view>
@@ -23,4 +23,4 @@ inline std::string DataFault(std::string_view what) {
 
 }  // namespace daybook::testing
 
-#endif  // DAYBOOK_TESTING_DATA_FAULT_H_
+#endif  // DAYBOOK_TESTING_INTERNAL_DATA_FAULT_H_

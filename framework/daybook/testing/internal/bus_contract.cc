@@ -1,4 +1,4 @@
-#include "daybook/testing/bus_contract.h"
+#include "daybook/testing/internal/bus_contract.h"
 
 #include <gtest/gtest.h>
 
@@ -10,8 +10,8 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/strings.h"
-#include "daybook/testing/data_fault.h"
 #include "daybook/testing/internal/bus_cases.h"
+#include "daybook/testing/internal/data_fault.h"
 
 namespace daybook::testing {
 namespace internal {

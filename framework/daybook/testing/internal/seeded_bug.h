@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_TESTING_SEEDED_BUG_H_
-#define DAYBOOK_TESTING_SEEDED_BUG_H_
+#ifndef DAYBOOK_TESTING_INTERNAL_SEEDED_BUG_H_
+#define DAYBOOK_TESTING_INTERNAL_SEEDED_BUG_H_
 
 #include <string>
 #include <string_view>
@@ -29,4 +29,4 @@ class SeededBug {
 
 }  // namespace daybook::testing
 
-#endif  // DAYBOOK_TESTING_SEEDED_BUG_H_
+#endif  // DAYBOOK_TESTING_INTERNAL_SEEDED_BUG_H_

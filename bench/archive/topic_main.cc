@@ -17,7 +17,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/kafka/internal/kafka_bus.h"
 
 ABSL_FLAG(std::string, brokers, "", "the brokers");
 ABSL_FLAG(std::string, topic, "", "the topic");

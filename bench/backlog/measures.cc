@@ -15,10 +15,10 @@
 #include "beneficiary/processes/beneficiary_app.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/capture/internal/executor_sink.h"
 #include "daybook/capture/internal/instance_gateway.h"
 #include "daybook/cdc/internal/change_record.h"
+#include "daybook/kafka/internal/kafka_bus.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 
 namespace daybook::bench {

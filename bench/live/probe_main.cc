@@ -20,7 +20,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/kafka/internal/kafka_bus.h"
 #include "live/record_watch.h"
 #include "live/visible_watch.h"
 

@@ -15,10 +15,10 @@
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/command_record.h"
 #include "daybook/bus/internal/event_record.h"
-#include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/cloudevents/internal/headers.h"
 #include "daybook/core/uuid.h"
 #include "daybook/http/client.h"
+#include "daybook/kafka/internal/kafka_bus.h"
 #include "transfers/v1/topics.pb.h"
 
 namespace daybook::bench {

@@ -33,21 +33,6 @@ daybook_module(bus_runtime
   PUBLIC daybook::bus daybook::codec daybook::runtime absl::flat_hash_map
   PRIVATE daybook::proto absl::flat_hash_set absl::synchronization)
 
-# Topics on a Kafka cluster; librdkafka stays in this folder.
-daybook_module(kafka
-  HEADERS kafka/kafka_bus.h
-  SOURCES kafka/kafka_bus.cc kafka/internal/attempt.cc kafka/internal/client.cc
-          kafka/internal/client_log.cc kafka/internal/connections.cc
-          kafka/internal/figures.cc
-          kafka/internal/incoming.cc kafka/internal/kafka_admin.cc
-            kafka/internal/kafka_admin_groups.cc kafka/internal/kafka_consumer.cc
-          kafka/internal/kafka_consumer_marks.cc kafka/internal/kafka_membership.cc kafka/internal/kafka_producer.cc
-          kafka/internal/kafka_transaction.cc kafka/internal/outgoing.cc kafka/internal/rd_status.cc
-          kafka/internal/bus_options.cc kafka/internal/properties.cc kafka/internal/sasl_login.cc
-          kafka/internal/order_guard.cc kafka/internal/tls_renewal.cc
-  PUBLIC daybook::bus
-  PRIVATE Boost::json OpenSSL::Crypto OpenSSL::SSL RdKafka::rdkafka Threads::Threads absl::synchronization)
-
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(bus_test
     SOURCES tests/admin_test.cc tests/command_record_test.cc tests/dead_letter_replay_test.cc
@@ -63,32 +48,4 @@ if(DAYBOOK_BUILD_TESTS)
     SOURCES tests/command_consumer_test.cc tests/event_publisher_test.cc tests/duplicate_output_test.cc
     DEPS daybook::bus_runtime daybook::projection daybook::testing daybook::testing_bus daybook_test_proto
     SLOW DuplicateOutputTest.*:CommandConsumerTest.ACrash*)
-
-  # One ctest test: its process starts one throw-away broker for all of its cases, and the broker ends with it.
-  # Not under ThreadSanitizer, which crashes in librdkafka: that uses C11 threads, which it does not know.
-  if(NOT DAYBOOK_SANITIZE MATCHES "thread")
-    find_package(Python3 COMPONENTS Interpreter REQUIRED)
-    add_executable(kafka_bus_worker kafka/tests/worker_main.cc)
-    target_link_libraries(kafka_bus_worker PRIVATE daybook_warnings daybook::kafka)
-    add_executable(kafka_bus_test
-      kafka/tests/broker.cc kafka/tests/kafka_bus_test.cc kafka/tests/kafka_contract_test.cc
-      kafka/tests/kafka_faults_test.cc kafka/tests/kafka_transaction_test.cc kafka/tests/lost_answers.cc)
-    add_dependencies(kafka_bus_test kafka_bus_worker)
-    target_link_libraries(kafka_bus_test PRIVATE daybook_warnings daybook::kafka daybook::testing
-      daybook::testing_bus daybook::testing_store Boost::json RdKafka::rdkafka absl::synchronization
-      GTest::gtest GTest::gmock GTest::gtest_main)
-    target_compile_definitions(kafka_bus_test PRIVATE DAYBOOK_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-      DAYBOOK_WORKER="$<TARGET_FILE:kafka_bus_worker>")
-    # Likewise with three brokers that replicate to each other.
-    add_executable(kafka_cluster_test
-      kafka/tests/broker.cc kafka/tests/cluster.cc kafka/tests/kafka_cluster_test.cc)
-    target_link_libraries(kafka_cluster_test PRIVATE daybook_warnings daybook::kafka daybook::testing Boost::json
-      absl::strings absl::synchronization GTest::gtest GTest::gtest_main)
-    target_compile_definitions(kafka_cluster_test PRIVATE DAYBOOK_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-    daybook_test_code(kafka_bus_worker kafka_bus_test kafka_cluster_test)
-    foreach(name kafka_bus_test kafka_cluster_test)
-      add_test(NAME ${name} COMMAND ${name})
-      set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS "stack;kafka" RESOURCE_LOCK kafka COST 1000)
-    endforeach()
-  endif()
 endif()

@@ -93,7 +93,7 @@ FORBIDDEN = {
     ),
     "rd_kafka_assign": (
         r"\brd_kafka_assign\(",
-        ("framework/daybook/bus/kafka/internal/client.cc", "framework/daybook/bus/kafka/tests/lost_answers.cc"),
+        ("framework/daybook/kafka/internal/client.cc", "framework/daybook/kafka/tests/lost_answers.cc"),
         "Client::Assign waits until what was assigned before has been let go of; else the process is aborted",
     ),
     "spdlog": (r"\bspdlog::", ("framework/daybook/base/log.cc",), "use daybook::Log (base/log.h)"),

@@ -1,7 +1,7 @@
 # The gateway over a real broker. Not under ThreadSanitizer, which crashes in librdkafka.
 if(TARGET beneficiary AND NOT DAYBOOK_SANITIZE MATCHES "thread")
   add_executable(live_gateway_kafka_test
-    kafka_test.cc ${PROJECT_SOURCE_DIR}/framework/daybook/bus/kafka/tests/broker.cc)
+    kafka_test.cc ${PROJECT_SOURCE_DIR}/framework/daybook/kafka/tests/broker.cc)
   target_link_libraries(live_gateway_kafka_test PRIVATE daybook_warnings live_gateway_kit daybook::kafka Boost::json
     GTest::gtest GTest::gmock GTest::gtest_main)
   target_compile_definitions(live_gateway_kafka_test PRIVATE

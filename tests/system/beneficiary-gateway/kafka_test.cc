@@ -18,9 +18,9 @@
 #include "beneficiary/capture/tests/live_kit.h"
 #include "beneficiary/domain/topics.h"
 #include "daybook/base/clock.h"
-#include "daybook/bus/kafka/kafka_bus.h"
-#include "daybook/bus/kafka/tests/broker.h"
 #include "daybook/capture/internal/topic_publisher.h"
+#include "daybook/kafka/internal/kafka_bus.h"
+#include "daybook/kafka/tests/broker.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace daybook::live_test {

@@ -12,7 +12,7 @@
 #include "daybook/base/internal/check.h"
 #include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/kafka/internal/kafka_bus.h"
 #include "daybook/runtime/executor.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/store/rocks/rocks_event_store.h"

@@ -16,9 +16,9 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/bus.h"
-#include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/cluster/internal/journal_batch.h"
 #include "daybook/cluster/internal/journal_record.h"
+#include "daybook/kafka/internal/kafka_bus.h"
 #include "tests/system/cluster/log_digest.h"
 
 namespace daybook::cluster {

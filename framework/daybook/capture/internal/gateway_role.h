@@ -8,8 +8,8 @@
 #include "absl/time/time.h"
 #include "daybook/app/app.h"
 #include "daybook/app/settings.h"
-#include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/capture/internal/live_gateway.h"
+#include "daybook/kafka/internal/kafka_bus.h"
 
 // The role --gateway_only. The process has no log and no API: it turns the captured tables' topics into command topics.
 // Of the gateways in one group, one is active and the others are standbys.

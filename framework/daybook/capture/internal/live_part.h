@@ -7,8 +7,8 @@
 #include "absl/time/time.h"
 #include "daybook/app/data_directory.h"
 #include "daybook/app/host.h"
-#include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/capture/internal/live_gateway.h"
+#include "daybook/kafka/internal/kafka_bus.h"
 
 namespace daybook::capture {
 

@@ -5,7 +5,7 @@
 
 #include "daybook/app/host.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/kafka/internal/kafka_bus.h"
 #include "daybook/topics/internal/bus_figures.h"
 
 namespace daybook::topics::internal {

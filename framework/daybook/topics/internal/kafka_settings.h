@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "daybook/bus/kafka/kafka_bus.h"
+#include "daybook/kafka/internal/kafka_bus.h"
 
 namespace daybook::topics {
 

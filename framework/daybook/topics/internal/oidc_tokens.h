@@ -5,8 +5,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "daybook/bus/kafka/kafka_bus.h"
 #include "daybook/http/client.h"
+#include "daybook/kafka/internal/kafka_bus.h"
 
 namespace daybook::topics::internal {
 

@@ -1,9 +1,10 @@
 # daybook_module(NAME [HEADERS …] [SOURCES …] [HOT …] [PUBLIC …] [PRIVATE …])
 #
-# Declares one framework module: library daybook_NAME with alias daybook::NAME, its public headers as an installed
-# file set rooted at framework/, and its dependencies. A module without SOURCES is header-only. Every header is also
+# Declares one framework module: library daybook_NAME with alias daybook::NAME, its HEADERS as an installed file
+# set rooted at framework/, and its dependencies. A module without SOURCES is header-only. Every header is also
 # compiled alone by the target all_verify_interface_header_sets. DaybookInstall.cmake installs and exports it.
 # If a package that it links was not found, the module cannot be linked: see daybook_missing_module.
+# HEADERS are its public headers, and those in internal/ that any public header includes.
 # HOT names those of its SOURCES that every event passes and that gain by -O3, measured: all else is -O2.
 function(daybook_module name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "HEADERS;SOURCES;HOT;PUBLIC;PRIVATE")
@@ -44,6 +45,22 @@ function(daybook_module name)
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name} VERIFY_INTERFACE_HEADER_SETS ON)
   set_property(GLOBAL APPEND PROPERTY DAYBOOK_MODULES ${name})
   set_property(GLOBAL PROPERTY DAYBOOK_MODULE_${name}_LINKS ${arg_PUBLIC} ${arg_PRIVATE})
+endfunction()
+
+# daybook_part_of_app(SOURCES … [SEPARATE …])
+#
+# Adds a module's sources to daybook::app. SEPARATE names those that must be objects of their own, because a program
+# has the settings of the objects that it links.
+function(daybook_part_of_app)
+  cmake_parse_arguments(PARSE_ARGV 0 arg "" "" "SOURCES;SEPARATE")
+  get_target_property(missing daybook_app DAYBOOK_MISSING)
+  if(missing)
+    return()
+  endif()
+  target_sources(daybook_app PRIVATE ${arg_SOURCES})
+  if(arg_SEPARATE)
+    set_source_files_properties(${arg_SEPARATE} TARGET_DIRECTORY daybook_app PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  endif()
 endfunction()
 
 # daybook_missing_module(NAME TARGET…)

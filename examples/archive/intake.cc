@@ -11,7 +11,7 @@
 #include "archive/index.h"
 #include "archive/subject.h"
 #include "archive/worker.h"
-#include "daybook/app/status_json.h"
+#include "daybook/app/internal/json/status_json.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"

@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/app/edge_settings.h"
+#include "daybook/app/internal/edge_settings.h"
 #include "daybook/kafka/internal/kafka_bus.h"
 #include "mongo_outbox/client.h"
 #include "mongo_outbox/event.h"

@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "daybook/app/conditions.h"
 #include "daybook/app/embedded.h"
-#include "daybook/app/identifiers.h"
-#include "daybook/app/internal/api/sealed_cursor.h"
+#include "daybook/app/internal/conditions.h"
+#include "daybook/app/internal/identifiers.h"
 #include "daybook/app/settings.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/base/strings.h"
+#include "daybook/engine/internal/sealed_cursor.h"
 #include "daybook/subscriptions/internal/cursor.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/parsers.h"

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "daybook/app/canonical_json.h"
-#include "daybook/app/json_fields.h"
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/canonical_json.h"
+#include "daybook/app/internal/json/json_fields.h"
+#include "daybook/app/internal/json/json_text.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/strings.h"
 #include "daybook_test/v1/parcel.pb.h"

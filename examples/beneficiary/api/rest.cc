@@ -10,7 +10,7 @@
 #include "beneficiary/api/internal/rest_context.h"
 #include "beneficiary/api/internal/rest_reads.h"
 #include "beneficiary/api/internal/rest_writes.h"
-#include "daybook/app/batch.h"
+#include "daybook/api/internal/batch.h"
 #include "daybook/app/caller.h"
 
 namespace beneficiary::api {

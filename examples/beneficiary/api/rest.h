@@ -7,7 +7,7 @@
 
 #include "absl/time/time.h"
 #include "beneficiary/api/service.h"
-#include "daybook/app/admission.h"
+#include "daybook/app/internal/access/admission.h"
 #include "daybook/base/clock.h"
 #include "daybook/http/router.h"
 

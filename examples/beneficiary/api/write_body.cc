@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "beneficiary/domain/checks.h"
-#include "daybook/app/canonical_json.h"
-#include "daybook/app/json_fields.h"
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/canonical_json.h"
+#include "daybook/app/internal/json/json_fields.h"
+#include "daybook/app/internal/json/json_text.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
 

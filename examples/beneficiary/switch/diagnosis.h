@@ -7,7 +7,7 @@
 
 #include "absl/time/time.h"
 #include "beneficiary/switch/following.h"
-#include "daybook/app/process_watch.h"
+#include "daybook/admin/internal/process_watch.h"
 
 namespace beneficiary::switching {
 

@@ -17,7 +17,7 @@
 #include "beneficiary/switch/mode_table.h"
 #include "beneficiary/switch/write_failures.h"
 #include "beneficiary/switch/write_health.h"
-#include "daybook/app/process_watch.h"
+#include "daybook/admin/internal/process_watch.h"
 
 namespace beneficiary::switching {
 

@@ -18,7 +18,7 @@
 #include "beneficiary/switch/writes.h"
 #include "daybook/app/admin_protection.h"
 #include "daybook/app/answers.h"
-#include "daybook/app/data_directory.h"
+#include "daybook/app/internal/data_directory.h"
 #include "daybook/app/ports.h"
 #include "daybook/auth/oidc.h"
 #include "daybook/base/clock.h"

@@ -9,7 +9,7 @@
 #include "beneficiary/switch/daybook_watch.h"
 #include "beneficiary/switch/mode.h"
 #include "beneficiary/switch/switch.h"
-#include "daybook/app/edge_settings.h"
+#include "daybook/app/internal/edge_settings.h"
 
 namespace beneficiary::switching {
 

@@ -15,7 +15,7 @@
 #include "beneficiary/write_back/change.h"
 #include "beneficiary/write_back/refusal_reader.h"
 #include "beneficiary/write_back/write_back.h"
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/json_text.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"

@@ -17,7 +17,7 @@
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/write_back/html.h"
 #include "beneficiary/write_back/write_back.h"
-#include "daybook/app/html_text.h"
+#include "daybook/app/internal/html_text.h"
 #include "daybook/app/local_only.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/html_text.h"
+#include "daybook/app/internal/html_text.h"
 
 namespace beneficiary::write_back {
 

@@ -14,7 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "beneficiary/write_back/html.h"
-#include "daybook/app/html_text.h"
+#include "daybook/app/internal/html_text.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"

@@ -2,9 +2,9 @@
 #define DAYBOOK_APP_ADMIN_PROTECTION_H_
 
 #include "absl/status/status.h"
-#include "daybook/app/admission.h"
-#include "daybook/app/edge_settings.h"
 #include "daybook/app/host.h"
+#include "daybook/app/internal/access/admission.h"
+#include "daybook/app/internal/edge_settings.h"
 
 // Gives the admin address of a program without an App the same tokens, roles, secret, audit log and TLS as an App has.
 //

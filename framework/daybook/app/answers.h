@@ -9,8 +9,8 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "daybook/app/admission.h"
 #include "daybook/app/caller.h"
+#include "daybook/app/internal/access/admission.h"
 #include "daybook/core/decision.h"
 #include "daybook/http/problem.h"
 #include "daybook/http/request.h"

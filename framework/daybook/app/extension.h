@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "daybook/app/admission.h"
 #include "daybook/app/host.h"
+#include "daybook/app/internal/access/admission.h"
 #include "daybook/app/settings.h"
 #include "daybook/grpc/internal/server.h"
 #include "daybook/http/router.h"

@@ -17,8 +17,8 @@
 #include "daybook/app/answers.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/extension.h"
-#include "daybook/app/operation.h"
-#include "daybook/app/write_head.h"
+#include "daybook/app/internal/operation.h"
+#include "daybook/app/internal/write_head.h"
 
 namespace daybook::app {
 

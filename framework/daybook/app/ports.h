@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/app/edge_settings.h"
+#include "daybook/app/internal/edge_settings.h"
 #include "daybook/base/internal/peer_secret.h"
 #include "daybook/base/internal/tls.h"
 

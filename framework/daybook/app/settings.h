@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/app/edge_settings.h"
+#include "daybook/app/internal/edge_settings.h"
 #include "daybook/app/internal/roles.h"
 
 namespace daybook::app {

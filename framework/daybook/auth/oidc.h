@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "daybook/app/admission.h"
+#include "daybook/app/internal/access/admission.h"
 #include "daybook/http/client.h"
 
 namespace daybook::auth {

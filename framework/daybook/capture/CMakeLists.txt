@@ -8,16 +8,15 @@ if(TARGET avro::avro)
   set(avro_test tests/avro_test.cc)
 endif()
 daybook_module(capture
-  HEADERS capture.h internal/connector_watch.h internal/database.h internal/dead_letter_files.h internal/executor_sink.h internal/file_feed.h internal/first_snapshot.h
-          internal/gateway_letters.h internal/gateway_status.h internal/instance_gateway.h internal/live_gateway.h internal/live_part.h
-          internal/live_settings.h internal/missing_rows.h internal/missing_rows_page.h internal/output_records.h internal/replay.h internal/running_missing_rows.h
-          internal/source_watch.h internal/stored_missing_rows.h internal/topic_publisher.h internal/transaction_traces.h
-  SOURCES capture.cc internal/connector_watch.cc internal/database.cc internal/dead_letter_files.cc internal/executor_sink.cc internal/file_feed.cc
-          internal/first_snapshot.cc internal/gateway_letters.cc internal/gateway_status.cc internal/instance_gateway.cc internal/live_gateway.cc
-          internal/live_part.cc internal/live_settings.cc internal/missing_rows.cc internal/missing_rows_page.cc internal/output_records.cc internal/replay.cc
-          internal/running_missing_rows.cc internal/source_watch.cc internal/stored_missing_rows.cc internal/topic_publisher.cc internal/transaction_traces.cc
-          internal/gateway_role.cc internal/incomplete_page.cc internal/live_inputs.cc internal/log_lineage.cc
-          internal/avro_records.cc internal/connector_guard.cc internal/schema_registry.cc ${avro_source}
+  HEADERS capture.h internal/database.h
+  SOURCES capture.cc internal/avro_records.cc internal/connector_guard.cc internal/connector_watch.cc
+          internal/database.cc internal/dead_letter_files.cc internal/executor_sink.cc internal/file_feed.cc
+          internal/first_snapshot.cc internal/gateway_letters.cc internal/gateway_role.cc internal/gateway_status.cc
+          internal/incomplete_page.cc internal/instance_gateway.cc internal/live_gateway.cc internal/live_inputs.cc
+          internal/live_part.cc internal/live_settings.cc internal/log_lineage.cc internal/missing_rows.cc
+          internal/missing_rows_page.cc internal/output_records.cc internal/replay.cc internal/running_missing_rows.cc
+          internal/schema_registry.cc internal/source_watch.cc internal/stored_missing_rows.cc
+          internal/topic_publisher.cc internal/transaction_traces.cc ${avro_source}
   PUBLIC daybook::app daybook::bus daybook::bus_runtime daybook::cdc daybook::kafka daybook::observe daybook::store
          daybook::topics
   PRIVATE daybook::erasure daybook::http daybook::rocks Boost::json absl::synchronization protobuf::libprotobuf

@@ -1,12 +1,12 @@
 daybook_module(cdc
-  HEADERS aggregate_mapping.h internal/change_record.h internal/command_sink.h internal/connector_settings.h internal/gateway.h internal/record.h internal/record_file.h
-          table_schema.h internal/value.h
-  SOURCES internal/change_record.cc internal/command_sink.cc internal/connector_settings.cc internal/gateway.cc internal/gateway_apply.cc internal/gateway_emit.cc
-          internal/gateway_incomplete.cc internal/gateway_order.cc internal/gateway_resend.cc internal/gateway_share.cc internal/gateway_snapshot.cc
-          internal/column_reader.cc internal/column_text.cc internal/frontier.cc internal/batch_parser.cc
-          internal/dead_letters.cc internal/likely_cause.cc internal/outbox.cc internal/recent_keys.cc
-          internal/file_bytes.cc internal/record_text.cc internal/row_store.cc internal/transactions.cc internal/record_file.cc
-          internal/gateway_truncate.cc table_schema.cc
+  HEADERS aggregate_mapping.h table_schema.h internal/command_sink.h internal/value.h
+  SOURCES table_schema.cc internal/batch_parser.cc internal/change_record.cc internal/column_reader.cc
+          internal/column_text.cc internal/command_sink.cc internal/connector_settings.cc internal/dead_letters.cc
+          internal/file_bytes.cc internal/frontier.cc internal/gateway.cc internal/gateway_apply.cc
+          internal/gateway_emit.cc internal/gateway_incomplete.cc internal/gateway_order.cc internal/gateway_resend.cc
+          internal/gateway_share.cc internal/gateway_snapshot.cc internal/gateway_truncate.cc internal/likely_cause.cc
+          internal/outbox.cc internal/recent_keys.cc internal/record_file.cc internal/record_text.cc
+          internal/row_store.cc internal/transactions.cc
   PUBLIC daybook::base daybook::store absl::status absl::statusor absl::time
   PRIVATE absl::btree absl::flat_hash_map absl::flat_hash_set absl::synchronization absl::strings absl::str_format
           simdjson::simdjson ZLIB::ZLIB)

@@ -1,5 +1,5 @@
 daybook_module(cloudevents
-  HEADERS internal/binary_mode.h internal/headers.h
+  HEADERS internal/headers.h
   SOURCES internal/binary_mode.cc internal/headers.cc
   PUBLIC daybook::codec)
 

@@ -1,18 +1,16 @@
 # The clustered engine: several instances of a service share one log, which Kafka keeps.
 daybook_module(cluster
-  HEADERS internal/copy_range.h internal/follower.h internal/hosted_partition.h internal/instance.h internal/instance_copy.h internal/journal_writer.h
-          internal/journal_batch.h internal/journal_commit_point.h internal/journal_owner.h internal/journal_place.h internal/journal_record.h internal/journal_rules.h
-          internal/journal_topic.h internal/member.h internal/moving_copy.h internal/moving_store.h internal/owner_watch.h internal/replica.h
-  SOURCES internal/copy_range.cc internal/follower.cc internal/instance.cc internal/instance_copy.cc internal/foresee.cc internal/joint_consumer.cc
-          internal/journal_checks.cc internal/journal_survey.cc internal/journal_watch.cc
-          internal/journal_writer.cc internal/journal_batch.cc internal/journal_commit_point.cc internal/journal_owner.cc internal/journal_place.cc
-          internal/journal_record.cc internal/journal_rules.cc internal/journal_topic.cc internal/member.cc internal/moving_copy.cc internal/moving_store.cc internal/owner_watch.cc
-          internal/replica.cc internal/replica_checks.cc internal/announced_address.cc internal/candidacy.cc internal/fitness.cc
-          internal/known_terms.cc internal/peers.cc internal/watched_producer.cc
-          internal/log_server.cc internal/moving_readers.cc internal/peer_logs.cc
-          internal/copier.cc internal/duties.cc internal/placement.cc internal/placer.cc
-          internal/replica_source.cc internal/spread.cc internal/admission.cc internal/progress_watch.cc
-          internal/read_sources.cc internal/redundancy.cc internal/replica_guard.cc
+  SOURCES internal/admission.cc internal/announced_address.cc internal/candidacy.cc internal/copier.cc
+          internal/copy_range.cc internal/duties.cc internal/fitness.cc internal/follower.cc internal/foresee.cc
+          internal/instance.cc internal/instance_copy.cc internal/joint_consumer.cc internal/journal_batch.cc
+          internal/journal_checks.cc internal/journal_commit_point.cc internal/journal_owner.cc
+          internal/journal_place.cc internal/journal_record.cc internal/journal_rules.cc internal/journal_survey.cc
+          internal/journal_topic.cc internal/journal_watch.cc internal/journal_writer.cc internal/known_terms.cc
+          internal/log_server.cc internal/member.cc internal/moving_copy.cc internal/moving_readers.cc
+          internal/moving_store.cc internal/owner_watch.cc internal/peer_logs.cc internal/peers.cc
+          internal/placement.cc internal/placer.cc internal/progress_watch.cc internal/read_sources.cc
+          internal/redundancy.cc internal/replica.cc internal/replica_checks.cc internal/replica_guard.cc
+          internal/replica_source.cc internal/spread.cc internal/watched_producer.cc
   PUBLIC daybook::bus daybook::forwarding daybook::runtime
   PRIVATE absl::synchronization protobuf::libprotobuf)
 set(forwarding_proto_headers $<TARGET_PROPERTY:daybook_forwarding_proto,INTERFACE_INCLUDE_DIRECTORIES>)
@@ -23,9 +21,8 @@ endif()
 
 # What needs the stores on disk: a journal from a data directory.
 daybook_module(cluster_data
-  HEADERS internal/journal_import.h
-  SOURCES internal/import_history.cc internal/import_target.cc internal/merged_logs.cc internal/split_plan.cc
-          internal/branch_choice.cc internal/journal_import.cc
+  SOURCES internal/branch_choice.cc internal/import_history.cc internal/import_target.cc internal/journal_import.cc
+          internal/merged_logs.cc internal/split_plan.cc
   PUBLIC daybook::cluster daybook::rocks
   PRIVATE daybook::bus_runtime daybook::codec daybook::proto protobuf::libprotobuf)
 

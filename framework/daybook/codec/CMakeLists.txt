@@ -1,6 +1,6 @@
 daybook_module(codec
-  HEADERS internal/envelope.h event_codec.h message_codec.h schema_compatibility.h upcasters.h internal/row_writer.h
-  SOURCES internal/envelope.cc event_codec.cc message_codec.cc schema_compatibility.cc upcasters.cc
+  HEADERS event_codec.h message_codec.h schema_compatibility.h upcasters.h internal/envelope.h internal/row_writer.h
+  SOURCES event_codec.cc message_codec.cc schema_compatibility.cc upcasters.cc internal/envelope.cc
           internal/personal_data.cc internal/row_writer.cc internal/stored_schemas.cc
   PUBLIC daybook::base protobuf::libprotobuf
   PRIVATE daybook::proto)

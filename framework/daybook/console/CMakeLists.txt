@@ -14,10 +14,10 @@ set_source_files_properties(${page_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION
   COMPILE_OPTIONS -Wno-overlength-strings)
 
 daybook_module(console
-  SOURCES ${page_source} internal/access.cc internal/causes.cc internal/event_json.cc internal/instance_keys.cc
-          internal/keys.cc internal/page.cc internal/process_steps.cc internal/processes.cc internal/scan.cc
-          internal/key_cache.cc internal/letter_case.cc internal/search.cc internal/step_summary.cc
-          internal/erased_in_files.cc
+  SOURCES internal/access.cc internal/causes.cc internal/erased_in_files.cc internal/event_json.cc
+          internal/instance_keys.cc internal/key_cache.cc internal/keys.cc internal/letter_case.cc internal/page.cc
+          internal/process_steps.cc internal/processes.cc internal/scan.cc internal/search.cc internal/step_summary.cc
+          ${page_source}
   PUBLIC daybook::base daybook::codec daybook::http daybook::projection daybook::proto daybook::store
   PRIVATE daybook::process absl::synchronization Boost::json)
 

@@ -8,18 +8,17 @@ daybook_add_protos(daybook_erasure_proto ROOT ${PROJECT_SOURCE_DIR}/proto PROTOS
 # Removes erased personal data from a service's reads, calls and files, and reports where copies may remain.
 daybook_module(erasure
   HEADERS sweep.h
-  SOURCES internal/interval_setting.cc sweep.cc sweep_settings.cc internal/erased_calls.cc internal/erased_instance.cc
-          internal/erased_processes.cc internal/erasure_list.cc internal/exposures.cc internal/filtered_log.cc
-          internal/hidden_events.cc internal/published_events.cc internal/rules.cc internal/stream_search.cc
+  SOURCES sweep.cc sweep_settings.cc internal/erased_calls.cc internal/erased_instance.cc internal/erased_processes.cc
+          internal/erasure_list.cc internal/exposures.cc internal/filtered_log.cc internal/hidden_events.cc
+          internal/interval_setting.cc internal/published_events.cc internal/rules.cc internal/stream_search.cc
           internal/tracked_log.cc internal/peers/cluster_progress.cc internal/peers/local_replicas.cc
           internal/peers/model_feeds.cc internal/peers/note_store.cc internal/peers/noted_exposures.cc
           internal/peers/peer_readers.cc internal/peers/peer_survey.cc internal/peers/resumed_models.cc
           internal/peers/roster.cc internal/restore/kept_register.cc internal/restore/lost_erasures.cc
-          internal/sweep/first_sweep.cc
           internal/restore/restore_guard.cc internal/sweep/admin_pages.cc internal/sweep/exposure_search.cc
-          internal/sweep/log_sweep.cc internal/sweep/process_rewrite.cc internal/sweep/purged_erasures.cc
-          internal/sweep/readers.cc internal/sweep/report.cc internal/sweep/stream_rewrite.cc internal/sweep/sweeper.cc
-          $<TARGET_OBJECTS:daybook_erasure_proto>
+          internal/sweep/first_sweep.cc internal/sweep/log_sweep.cc internal/sweep/process_rewrite.cc
+          internal/sweep/purged_erasures.cc internal/sweep/readers.cc internal/sweep/report.cc
+          internal/sweep/stream_rewrite.cc internal/sweep/sweeper.cc $<TARGET_OBJECTS:daybook_erasure_proto>
   PUBLIC daybook::app
   PRIVATE daybook::proto protobuf::libprotobuf absl::cleanup absl::synchronization)
 get_target_property(missing daybook_erasure DAYBOOK_MISSING)

@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/engine/engine_core.h"
-#include "daybook/app/internal/startup/erasure_rule.h"
+#include "daybook/app/internal/erasure_rule.h"
 #include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/erasure/internal/stream_search.h"
 #include "daybook/erasure/internal/sweep/admin_pages.h"

@@ -7,10 +7,9 @@ daybook_add_protos(daybook_forwarding_proto GRPC ROOT ${PROJECT_SOURCE_DIR}/prot
 
 # Commands between the instances of a cluster, over gRPC.
 daybook_module(forwarding
-  HEADERS internal/command_links.h internal/command_server.h internal/copy_state.h internal/folder_copy.h internal/remote_copy.h
-  SOURCES internal/command_links.cc internal/command_server.cc internal/folder_copy.cc internal/channel.cc internal/copy_reading.cc
-          internal/folder_service.cc internal/log_name.cc internal/page_writer.cc internal/protocol.cc
-          internal/secret_check.cc internal/wire.cc internal/remote_copy.cc
+  SOURCES internal/channel.cc internal/command_links.cc internal/command_server.cc internal/copy_reading.cc
+          internal/folder_copy.cc internal/folder_service.cc internal/log_name.cc internal/page_writer.cc
+          internal/protocol.cc internal/remote_copy.cc internal/secret_check.cc internal/wire.cc
           $<TARGET_OBJECTS:daybook_forwarding_proto>
   PUBLIC daybook::bus_runtime daybook::runtime
   PRIVATE daybook::grpc gRPC::grpc++ protobuf::libprotobuf absl::synchronization)

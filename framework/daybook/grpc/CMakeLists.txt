@@ -22,12 +22,12 @@ if(gRPC_VERSION VERSION_GREATER_EQUAL 1.65)  # see internal/grpc_versions.h
   set(abseil_log absl::log_entry absl::log_globals absl::log_internal_globals absl::log_sink absl::log_sink_registry)
 endif()
 daybook_module(grpc
-  HEADERS internal/named_methods.h internal/server.h internal/status.h unary_call.h
-  SOURCES internal/host_server.cc internal/named_methods.cc internal/server.cc internal/status.cc unary_call.cc internal/health_descriptor.cc
-          internal/byte_service.cc internal/call_limits.cc internal/call_queue.cc internal/connections.cc
-          internal/decompression.cc internal/guarded_handler.cc internal/guarded_service.cc internal/health_service.cc
-          internal/limited_handler.cc internal/listener.cc internal/queued_call.cc internal/served_methods.cc
-          internal/tls_credentials.cc
+  HEADERS unary_call.h internal/server.h
+  SOURCES unary_call.cc internal/byte_service.cc internal/call_limits.cc internal/call_queue.cc
+          internal/connections.cc internal/decompression.cc internal/guarded_handler.cc internal/guarded_service.cc
+          internal/health_descriptor.cc internal/health_service.cc internal/host_server.cc internal/limited_handler.cc
+          internal/listener.cc internal/named_methods.cc internal/queued_call.cc internal/served_methods.cc
+          internal/server.cc internal/status.cc internal/tls_credentials.cc
           "$<FILTER:$<TARGET_OBJECTS:daybook_rpc_proto>,EXCLUDE,${google_files}>"
   PUBLIC daybook::base
   PRIVATE daybook::google_rpc gRPC::grpc++ gRPC::grpc++_reflection protobuf::libprotobuf ZLIB::ZLIB ${abseil_log})

@@ -1,12 +1,11 @@
 daybook_module(http
-  HEADERS client.h clients.h internal/inner_request.h problem.h internal/query.h request.h responder.h response.h router.h server.h
-          internal/response_stream.h types.h internal/admin_access.h
-  SOURCES client.cc clients.cc internal/inner_request.cc problem.cc internal/query.cc response.cc router.cc server.cc types.cc
+  HEADERS client.h clients.h problem.h request.h responder.h response.h router.h server.h types.h
+  SOURCES client.cc clients.cc problem.cc response.cc router.cc server.cc types.cc internal/admin_access.cc
           internal/arrivals.cc internal/client_connection.cc internal/client_pool.cc internal/connection.cc
-          internal/content_coding.cc internal/exchange.cc internal/proxy.cc internal/request_rules.cc
-          internal/shard.cc internal/socket_reader.cc internal/tls_context.cc internal/proxy_setting.cc
-          internal/response_stream.cc internal/connection_stream.cc internal/cors.cc
-          internal/admin_access.cc
+          internal/connection_stream.cc internal/content_coding.cc internal/cors.cc internal/exchange.cc
+          internal/inner_request.cc internal/proxy.cc internal/proxy_setting.cc internal/query.cc
+          internal/request_rules.cc internal/response_stream.cc internal/shard.cc internal/socket_reader.cc
+          internal/tls_context.cc
   PUBLIC daybook::base absl::any_invocable absl::inlined_vector absl::synchronization
   PRIVATE absl::flat_hash_map Boost::headers Boost::json OpenSSL::Crypto OpenSSL::SSL Threads::Threads)
 # A program has the settings of the objects that it links.

@@ -1,15 +1,11 @@
 # Topics on a Kafka cluster; librdkafka stays in this folder.
 daybook_module(kafka
-  HEADERS internal/kafka_bus.h
-  SOURCES internal/kafka_bus.cc internal/attempt.cc internal/client.cc
-          internal/client_log.cc internal/connections.cc
-          internal/figures.cc
-          internal/incoming.cc internal/kafka_admin.cc
-            internal/kafka_admin_groups.cc internal/kafka_consumer.cc
+  SOURCES internal/attempt.cc internal/bus_options.cc internal/client.cc internal/client_log.cc
+          internal/connections.cc internal/figures.cc internal/incoming.cc internal/kafka_admin.cc
+          internal/kafka_admin_groups.cc internal/kafka_bus.cc internal/kafka_consumer.cc
           internal/kafka_consumer_marks.cc internal/kafka_membership.cc internal/kafka_producer.cc
-          internal/kafka_transaction.cc internal/outgoing.cc internal/rd_status.cc
-          internal/bus_options.cc internal/properties.cc internal/sasl_login.cc
-          internal/order_guard.cc internal/tls_renewal.cc
+          internal/kafka_transaction.cc internal/order_guard.cc internal/outgoing.cc internal/properties.cc
+          internal/rd_status.cc internal/sasl_login.cc internal/tls_renewal.cc
   PUBLIC daybook::bus
   PRIVATE Boost::json OpenSSL::Crypto OpenSSL::SSL RdKafka::rdkafka Threads::Threads absl::synchronization)
 

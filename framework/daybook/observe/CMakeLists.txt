@@ -1,8 +1,8 @@
 daybook_module(observe
-  HEADERS internal/admin_endpoints.h internal/health.h internal/lag_watch.h internal/long_start.h metrics.h internal/otlp_json.h internal/private_files.h internal/program.h
-          internal/program_settings.h internal/shutdown_signal.h internal/trace_exporter.h
-  SOURCES internal/admin_endpoints.cc internal/health.cc internal/lag_watch.cc internal/long_start.cc metrics.cc internal/otlp_json.cc internal/private_files.cc
-          internal/program_settings.cc internal/shutdown_signal.cc internal/trace_exporter.cc
+  HEADERS metrics.h internal/admin_endpoints.h internal/health.h internal/shutdown_signal.h
+  SOURCES metrics.cc internal/admin_endpoints.cc internal/health.cc internal/lag_watch.cc internal/long_start.cc
+          internal/otlp_json.cc internal/private_files.cc internal/program_settings.cc internal/shutdown_signal.cc
+          internal/trace_exporter.cc
   PUBLIC daybook::base
   PRIVATE Boost::json prometheus-cpp::core)
 # A program has the settings of the objects that it links.

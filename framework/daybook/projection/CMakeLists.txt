@@ -1,15 +1,14 @@
 daybook_module(projection
-  HEADERS internal/event_source.h folding.h internal/follower.h internal/model_origin.h internal/parked.h internal/parked_messages.h projector.h read_model.h
-          internal/shown.h states.h internal/fold_table.h internal/large_values.h internal/pieces.h internal/staged_writer.h
-          internal/keys.h internal/typed_body.h
-  SOURCES internal/checkpoint.cc internal/fold_table.cc internal/large_values.cc internal/model_marks.cc
-          internal/index_writer.cc internal/parked_events.cc internal/row_index.cc internal/term_merge.cc
-          internal/word_index.cc internal/replay.cc internal/row_digest.cc
-          internal/model_tables.cc internal/rebuilds.cc internal/spare_build.cc internal/stored_state.cc
-          internal/pieces.cc internal/progress_board.cc internal/staged_writer.cc internal/versions.cc
-          internal/worker.cc internal/worker_parked.cc
-          internal/partial_rows.cc internal/worker_partial.cc internal/event_source.cc internal/model_origin.cc projector.cc
-          projector_external.cc projector_versions.cc read_model.cc
+  HEADERS folding.h projector.h read_model.h states.h internal/event_source.h internal/fold_table.h
+          internal/follower.h internal/keys.h internal/large_values.h internal/parked.h internal/pieces.h
+          internal/shown.h internal/staged_writer.h internal/typed_body.h
+  SOURCES projector.cc projector_external.cc projector_versions.cc read_model.cc internal/checkpoint.cc
+          internal/event_source.cc internal/fold_table.cc internal/index_writer.cc internal/large_values.cc
+          internal/model_marks.cc internal/model_origin.cc internal/model_tables.cc internal/parked_events.cc
+          internal/partial_rows.cc internal/pieces.cc internal/progress_board.cc internal/rebuilds.cc
+          internal/replay.cc internal/row_digest.cc internal/row_index.cc internal/spare_build.cc
+          internal/staged_writer.cc internal/stored_state.cc internal/term_merge.cc internal/versions.cc
+          internal/word_index.cc internal/worker.cc internal/worker_parked.cc internal/worker_partial.cc
   PUBLIC daybook::codec daybook::store absl::any_invocable
   PRIVATE absl::synchronization)
 

@@ -1,17 +1,17 @@
 daybook_module(runtime
-  HEADERS command.h command_batch.h internal/command_carrier.h internal/command_source.h internal/commit_point.h executor.h internal/forwarding_partition.h
-          internal/input_progress.h internal/last_recorded_at.h internal/moving_partition.h internal/noted_processes.h partition.h internal/partition_set.h
-          internal/placement.h internal/remote_partition.h replay.h snapshot_policy.h internal/standing_partition.h internal/stored_tags.h
-          internal/aggregate_ops.h internal/load_state.h internal/replayer.h
-  SOURCES command_batch.cc internal/command_carrier.cc internal/forwarding_partition.cc internal/last_recorded_at.cc internal/moving_partition.cc
-          internal/noted_processes.cc partition.cc internal/partition_set.cc internal/placement.cc internal/standing_partition.cc internal/stored_tags.cc
-          internal/aggregate_ops.cc internal/answer.cc internal/answerer.cc internal/committer.cc internal/decider.cc
-          internal/find_outcome.cc internal/load_state.cc internal/outcome_codec.cc internal/request_queue.cc
-          internal/snapshot_writer.cc internal/staged_tags.cc internal/state_cache.cc internal/stream_reader.cc
-          internal/spare_rows.cc internal/trace_request.cc internal/command_source.cc internal/remote_partition.cc internal/replayer.cc
-          internal/trial_partition.cc internal/follow_ups.cc internal/request_without_tags.cc internal/nul_check.cc
-          internal/spill_file.cc internal/state_copies.cc internal/cached_parts.cc internal/outbox_cursors.cc
-          internal/quiet_snapshots.cc
+  HEADERS command.h command_batch.h executor.h partition.h replay.h snapshot_policy.h internal/aggregate_ops.h
+          internal/commit_point.h internal/input_progress.h internal/load_state.h internal/placement.h
+          internal/replayer.h internal/stored_tags.h
+  SOURCES command_batch.cc partition.cc internal/aggregate_ops.cc internal/answer.cc internal/answerer.cc
+          internal/cached_parts.cc internal/command_carrier.cc internal/command_source.cc internal/committer.cc
+          internal/decider.cc internal/find_outcome.cc internal/follow_ups.cc internal/forwarding_partition.cc
+          internal/last_recorded_at.cc internal/load_state.cc internal/moving_partition.cc internal/noted_processes.cc
+          internal/nul_check.cc internal/outbox_cursors.cc internal/outcome_codec.cc internal/partition_set.cc
+          internal/placement.cc internal/quiet_snapshots.cc internal/remote_partition.cc internal/replayer.cc
+          internal/request_queue.cc internal/request_without_tags.cc internal/snapshot_writer.cc
+          internal/spare_rows.cc internal/spill_file.cc internal/staged_tags.cc internal/standing_partition.cc
+          internal/state_cache.cc internal/state_copies.cc internal/stored_tags.cc internal/stream_reader.cc
+          internal/trace_request.cc internal/trial_partition.cc
   PUBLIC daybook::store daybook::codec
   PRIVATE daybook::proto)
 

@@ -1,33 +1,32 @@
 daybook_module(store
-  HEADERS event_store.h key_value.h internal/movable_log.h memory/memory_event_store.h memory/memory_key_value.h
-  SOURCES event_store.cc key_value.cc internal/batch_checks.cc internal/data_layout.cc internal/durable_watermark.cc
-          internal/split_streams.cc internal/batch_encoding.cc internal/commit_buffer.cc internal/register_file.cc
-          internal/history.cc internal/history_file.cc internal/log_subscription.cc memory/memory_event_store.cc
-          memory/memory_key_value.cc internal/outcome_marker.cc
+  HEADERS event_store.h key_value.h memory/memory_event_store.h memory/memory_key_value.h
+  SOURCES event_store.cc key_value.cc memory/memory_event_store.cc memory/memory_key_value.cc internal/batch_checks.cc
+          internal/batch_encoding.cc internal/commit_buffer.cc internal/data_layout.cc internal/durable_watermark.cc
+          internal/history.cc internal/history_file.cc internal/log_subscription.cc internal/outcome_marker.cc
+          internal/register_file.cc internal/split_streams.cc
   PUBLIC daybook::base
   PRIVATE absl::cleanup absl::flat_hash_map absl::synchronization)
 
 # The engine on disk; RocksDB stays in this folder.
 daybook_module(rocks
-  HEADERS rocks/internal/rocks_checkpoint.h rocks/rocks_event_reader.h rocks/rocks_event_store.h rocks/internal/rocks_file_system.h
-          rocks/rocks_key_value.h rocks/internal/rocks_verification.h
+  HEADERS rocks/rocks_event_reader.h rocks/rocks_event_store.h rocks/rocks_key_value.h
+          rocks/internal/rocks_checkpoint.h
   SOURCES rocks/rocks_event_store.cc rocks/rocks_key_value.cc rocks/internal/checkpoint.cc
           rocks/internal/committed_mark.cc rocks/internal/crc32c.cc rocks/internal/cursors.cc
-          rocks/internal/event_reader.cc rocks/internal/families.cc rocks/internal/format.cc rocks/internal/format2.cc
+          rocks/internal/directory_check.cc rocks/internal/directory_loader.cc rocks/internal/event_reader.cc
+          rocks/internal/families.cc rocks/internal/first_damage.cc rocks/internal/format.cc rocks/internal/format2.cc
           rocks/internal/index_damage.cc rocks/internal/index_repair.cc rocks/internal/ingester.cc
-          rocks/internal/live_files.cc rocks/internal/log_check.cc rocks/internal/log_end.cc rocks/internal/log_file.cc
-          rocks/internal/log_pages.cc rocks/internal/log_tail.cc rocks/internal/manifest_journal.cc
-          rocks/internal/memory_index.cc rocks/internal/memory_run.cc rocks/internal/open.cc
+          rocks/internal/live_files.cc rocks/internal/log_bypass.cc rocks/internal/log_check.cc
+          rocks/internal/log_end.cc rocks/internal/log_file.cc rocks/internal/log_folder.cc
+          rocks/internal/log_pages.cc rocks/internal/log_rewrite.cc rocks/internal/log_tail.cc
+          rocks/internal/manifest_journal.cc rocks/internal/memory_index.cc rocks/internal/memory_run.cc
+          rocks/internal/memtable.cc rocks/internal/open.cc rocks/internal/page_rewrites.cc rocks/internal/purge.cc
           rocks/internal/range_deletes.cc rocks/internal/read_ahead.cc rocks/internal/rebuild.cc
-          rocks/internal/recent_row.cc rocks/internal/directory_check.cc
-          rocks/internal/rocks_event_store_open.cc rocks/internal/rocks_key_value_open.cc
-          rocks/internal/rocks_status.cc rocks/internal/run_files.cc rocks/internal/spare_logs.cc
-          rocks/internal/synced_marker.cc rocks/internal/tags.cc rocks/internal/verification.cc
-          rocks/internal/log_bypass.cc rocks/internal/log_rewrite.cc rocks/internal/page_rewrites.cc
-          rocks/internal/memtable.cc rocks/internal/purge.cc
-          rocks/internal/directory_loader.cc rocks/internal/stream_directory.cc
-          rocks/internal/first_damage.cc rocks/internal/scrub.cc rocks/internal/written_logs.cc
-          rocks/internal/table_footers.cc rocks/internal/row_cache.cc rocks/internal/log_folder.cc
+          rocks/internal/recent_row.cc rocks/internal/rocks_event_store_open.cc rocks/internal/rocks_key_value_open.cc
+          rocks/internal/rocks_status.cc rocks/internal/row_cache.cc rocks/internal/run_files.cc
+          rocks/internal/scrub.cc rocks/internal/spare_logs.cc rocks/internal/stream_directory.cc
+          rocks/internal/synced_marker.cc rocks/internal/table_footers.cc rocks/internal/tags.cc
+          rocks/internal/verification.cc rocks/internal/written_logs.cc
   HOT rocks/internal/format.cc
   PUBLIC daybook::store
   PRIVATE ${daybook_rocksdb} absl::cleanup absl::flat_hash_map absl::inlined_vector absl::synchronization)

@@ -10,14 +10,13 @@ daybook_add_protos(daybook_listener_proto ROOT ${PROJECT_SOURCE_DIR}/proto PROTO
 # Catch-up subscriptions to a service's events, over gRPC and HTTP, and listeners to those of other services.
 daybook_module(subscriptions
   HEADERS listen.h serve.h
-  SOURCES serve.cc internal/candidates.cc
-          internal/catalog.cc internal/cursor.cc internal/filter.cc internal/grpc_events.cc
-          internal/http_events.cc internal/hub.cc internal/page_reader.cc internal/scheduler.cc internal/state_cache.cc
-          listen.cc internal/listen_settings.cc internal/dispatcher.cc internal/listener.cc internal/listener_letters.cc
-          internal/listener_stops.cc internal/listener_store.cc internal/subscription_reader.cc internal/conversion.cc
-          internal/cloud_event_parser.cc internal/presented_event.cc
-          internal/foreign_event.cc internal/listener_marks.cc
-          $<TARGET_OBJECTS:daybook_subscriptions_proto> $<TARGET_OBJECTS:daybook_listener_proto>
+  SOURCES listen.cc serve.cc internal/candidates.cc internal/catalog.cc internal/cloud_event_parser.cc
+          internal/conversion.cc internal/cursor.cc internal/dispatcher.cc internal/filter.cc
+          internal/foreign_event.cc internal/grpc_events.cc internal/http_events.cc internal/hub.cc
+          internal/listen_settings.cc internal/listener.cc internal/listener_letters.cc internal/listener_marks.cc
+          internal/listener_stops.cc internal/listener_store.cc internal/page_reader.cc internal/presented_event.cc
+          internal/scheduler.cc internal/state_cache.cc internal/subscription_reader.cc
+          $<TARGET_OBJECTS:daybook_listener_proto> $<TARGET_OBJECTS:daybook_subscriptions_proto>
   PUBLIC daybook::app
   PRIVATE daybook::cloudevents daybook::proto gRPC::grpc++ protobuf::libprotobuf absl::flat_hash_set
           absl::synchronization Boost::json)

@@ -2,11 +2,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
-#include "daybook/app/internal/engine/peer_channel.h"
+#include "daybook/app/internal/json/status_json.h"
 #include "daybook/app/local_only.h"
-#include "daybook/app/status_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/peer_channel.h"
 #include "daybook/http/internal/query.h"
 #include "daybook/subscriptions/internal/filter.h"
 #include "daybook/subscriptions/internal/listener.h"

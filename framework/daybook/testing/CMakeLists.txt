@@ -1,22 +1,22 @@
 # The kit that users get: given-when-then for aggregates, fakes for what base/ reads from the machine.
 daybook_module(testing
-  HEADERS internal/data_fault.h eventually.h fake_clock.h internal/fake_ids.h process_spec.h projection_spec.h internal/seeded_bug.h spec.h
-          outbox_spec.h internal/given_parts.h
-  SOURCES internal/given_parts.cc projection_spec.cc spec.cc
+  HEADERS eventually.h fake_clock.h outbox_spec.h process_spec.h projection_spec.h spec.h internal/fake_ids.h
+          internal/given_parts.h
+  SOURCES projection_spec.cc spec.cc internal/given_parts.cc
   PUBLIC daybook::base daybook::codec protobuf::libprotobuf GTest::gtest)
 
 # The contracts that every store passes, for authors of stores.
 daybook_module(testing_store
-  HEADERS event_store_contract.h key_value_contract.h temporary_directory.h internal/test_certificates.h
+  HEADERS event_store_contract.h key_value_contract.h temporary_directory.h
   SOURCES event_store_contract.cc key_value_contract.cc internal/event_store_read_cases.cc
           internal/event_store_row_cases.cc internal/event_store_tag_cases.cc
   PUBLIC daybook::store GTest::gtest)
 
 # The contract that every bus passes, for authors of buses; and buses to put faults into.
 daybook_module(testing_bus
-  HEADERS internal/bus_contract.h internal/forgetting_bus.h forwarding_bus.h
-  SOURCES internal/bus_contract.cc internal/bus_membership_cases.cc internal/bus_position_cases.cc internal/bus_record_cases.cc
-          internal/bus_transaction_cases.cc
+  HEADERS forwarding_bus.h
+  SOURCES internal/bus_contract.cc internal/bus_membership_cases.cc internal/bus_position_cases.cc
+          internal/bus_record_cases.cc internal/bus_transaction_cases.cc
   PUBLIC daybook::bus GTest::gtest
   PRIVATE absl::synchronization)
 

@@ -37,7 +37,7 @@ struct StoreFolder {
 class DataSource {
  public:
   // `name` is an --admin_address, a data directory, a backup, or a folder with backups, of which it takes the newest.
-  // A running service makes a checkpoint (app/checkpoints.h), which is removed with this object.
+  // A running service makes a checkpoint (app/internal/checkpoints.h), which is removed with this object.
   //   kFailedPrecondition   a service uses the directory, and `if_in_use` says what to do; or the service's files
   //                         cannot be reached from here
   //   kUnavailable          a folder cannot be read

@@ -6,7 +6,7 @@
 namespace daybook::tool {
 
 // `daybook dead-letters`: lists, shows, sends back and discards the dead letters of a running service, through its
-// admin address (app/dead_letter_pages.h). Thread safety: a free function.
+// admin address (admin/internal/dead_letter_pages.h). Thread safety: a free function.
 Subcommand DeadLettersCommand();
 
 }  // namespace daybook::tool

@@ -19,7 +19,7 @@ struct FollowedLog {
 };
 
 // Calls `show` for each selected event that the service at `address` stores from now on, until it returns false. It
-// asks the service (app/event_page.h) a few times a second. What it finds at once comes in the order in which it was
+// asks the service (admin/internal/event_page.h) a few times a second. What it finds at once comes in the order in which it was
 // recorded, also from several logs.
 //
 // kUnavailable: the service does not answer any more. Thread safety: a free function.

@@ -1,32 +1,30 @@
 # The roles that use Kafka: clusters, commands from topics, events to topics, read models from topics.
 daybook_module(topics
-  HEADERS internal/bus_figures.h cluster.h internal/cluster/cluster_import.h internal/cluster/cluster_page.h internal/cluster/cluster_report.h internal/cluster/cluster_watch.h internal/cluster/copy_folders.h
-          kafka.h internal/kafka_settings.h listen.h internal/cluster/store_folders.h
-  SOURCES internal/bus_figures.cc cluster.cc internal/cluster/cluster_import.cc internal/cluster/cluster_page.cc internal/cluster/cluster_report.cc internal/cluster/cluster_watch.cc
-          internal/cluster/copy_folders.cc kafka.cc internal/kafka_settings.cc listen.cc internal/cluster/store_folders.cc
-          internal/oidc_tokens.cc internal/schemas_topic.cc internal/topic_copies.cc
-          internal/cluster/backup_catch_up.cc internal/cluster/borrowed_replicas.cc
-          internal/cluster/checkpoint_advance.cc internal/cluster/cluster_probes.cc internal/cluster/expired_replica.cc
-          internal/cluster/idle_processes.cc internal/cluster/journal_cut.cc internal/cluster/journal_start.cc
-          internal/cluster/leave_cluster.cc internal/cluster/lent_replicas.cc internal/cluster/stopped_log_source.cc
-          internal/cluster/damaged_replicas.cc internal/cluster/import_source.cc internal/cluster/relocate.cc
-          internal/publish/latencies.cc internal/publish/recovery.cc internal/publish/service_topics.cc
-          internal/publish/command_role.cc internal/publish/consuming.cc internal/publish/forget_positions.cc
-          internal/publish/publishing.cc internal/publish/stage_status.cc internal/publish/topic_settings.cc
-          internal/publish/recorded_roles.cc internal/publish/stage_work.cc internal/publish/topic_stages.cc
-          internal/query/checked_events.cc internal/query/command_service_watch.cc internal/query/followed_history.cc
-          internal/query/query_checks.cc internal/query/query_role.cc internal/query/query_settings.cc
-          internal/query/query_source_file.cc internal/query/query_topics.cc internal/query/refilled_events.cc
-          internal/query/remote_events.cc internal/query/remote_writes.cc internal/query/writes_server.cc
-          internal/query/writes_settings.cc
+  HEADERS cluster.h kafka.h listen.h
+  SOURCES cluster.cc kafka.cc listen.cc internal/bus_figures.cc internal/kafka_settings.cc internal/oidc_tokens.cc
+          internal/schemas_topic.cc internal/topic_copies.cc internal/cluster/backup_catch_up.cc
+          internal/cluster/borrowed_replicas.cc internal/cluster/checkpoint_advance.cc
+          internal/cluster/cluster_import.cc internal/cluster/cluster_page.cc internal/cluster/cluster_probes.cc
+          internal/cluster/cluster_report.cc internal/cluster/cluster_watch.cc internal/cluster/copy_folders.cc
+          internal/cluster/damaged_replicas.cc internal/cluster/expired_replica.cc internal/cluster/idle_processes.cc
+          internal/cluster/import_source.cc internal/cluster/journal_cut.cc internal/cluster/journal_start.cc
+          internal/cluster/leave_cluster.cc internal/cluster/lent_replicas.cc internal/cluster/relocate.cc
+          internal/cluster/stopped_log_source.cc internal/cluster/store_folders.cc internal/publish/command_role.cc
+          internal/publish/consuming.cc internal/publish/forget_positions.cc internal/publish/latencies.cc
+          internal/publish/publishing.cc internal/publish/recorded_roles.cc internal/publish/recovery.cc
+          internal/publish/service_topics.cc internal/publish/stage_status.cc internal/publish/stage_work.cc
+          internal/publish/topic_settings.cc internal/publish/topic_stages.cc internal/query/checked_events.cc
+          internal/query/command_service_watch.cc internal/query/followed_history.cc internal/query/query_checks.cc
+          internal/query/query_role.cc internal/query/query_settings.cc internal/query/query_source_file.cc
+          internal/query/query_topics.cc internal/query/refilled_events.cc internal/query/remote_events.cc
+          internal/query/remote_writes.cc internal/query/writes_server.cc internal/query/writes_settings.cc
   PUBLIC daybook::app daybook::bus_runtime daybook::kafka daybook::observe daybook::store daybook::subscriptions
   PRIVATE daybook::console daybook::cluster daybook::cluster_data daybook::erasure daybook::forwarding daybook::rocks
           daybook::topic_source absl::synchronization Boost::json)
 # A program has the settings of the objects that it links, so each of these is an object of its own.
-set_source_files_properties(cluster.cc kafka.cc internal/kafka_settings.cc listen.cc internal/publish/forget_positions.cc
-                            internal/publish/topic_settings.cc internal/query/query_settings.cc
-                            internal/query/writes_settings.cc
-                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(cluster.cc kafka.cc internal/kafka_settings.cc listen.cc
+  internal/publish/forget_positions.cc internal/publish/topic_settings.cc internal/query/query_settings.cc
+  internal/query/writes_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # A program that only reads the Kafka settings does not link the rest of the module.
 set_source_files_properties(internal/oidc_tokens.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(NOT TARGET daybook_topics)

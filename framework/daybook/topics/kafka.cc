@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "daybook/app/app.h"
-#include "daybook/app/internal/startup/erasure_rule.h"
-#include "daybook/app/internal/upgrade/upgrade_planner.h"
+#include "daybook/app/internal/erasure_rule.h"
+#include "daybook/app/internal/upgrade_planner.h"
 #include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"

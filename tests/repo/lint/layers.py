@@ -42,27 +42,27 @@ LAYERS = {
     "tool": {"core", "base", "codec", "store", "projection", "http", "console"},
 }
 
-ENGINE_CORE = "daybook/app/internal/engine/engine_core.h"
+ENGINE_CORE = "daybook/engine/internal/engine_core.h"
 
 # An internal header may be included by its own module and by these. An entry that nothing needs is a finding.
 SHARED_INTERNAL = {
-    "daybook/app/internal/admin/operator_gate.h": {"auth"},
+    "daybook/app/internal/access/operator_gate.h": {"auth"},
     "daybook/app/internal/access/exposures.h": {"subscriptions"},
-    "daybook/app/internal/admin/status_registry.h": {"topics"},
-    "daybook/app/internal/engine/command_gate.h": {"topics"},
-    "daybook/app/internal/engine/engine_core.h": {"subscriptions", "erasure", "postgres", "topics", "capture"},
-    "daybook/app/internal/engine/log_readers.h": {"erasure"},
-    "daybook/app/internal/engine/peer_channel.h": {"subscriptions", "postgres", "erasure", "topics"},
+    "daybook/app/internal/status_registry.h": {"topics"},
+    "daybook/engine/internal/command_gate.h": {"topics"},
+    "daybook/engine/internal/engine_core.h": {"subscriptions", "erasure", "postgres", "topics", "capture"},
+    "daybook/engine/internal/log_readers.h": {"erasure"},
+    "daybook/engine/internal/peer_channel.h": {"subscriptions", "postgres", "erasure", "topics"},
     "daybook/app/internal/erased_data.h": {"erasure", "topics"},
     "daybook/app/internal/service_parts.h": {"subscriptions", "erasure", "postgres", "topics"},
-    "daybook/app/internal/startup/erasure_rule.h": {"erasure", "topics"},
-    "daybook/app/internal/startup/schema_check.h": {"topics"},
-    "daybook/app/internal/startup/store_repair.h": {"topics"},
-    "daybook/app/internal/upgrade/fold_sample.h": {"postgres"},
-    "daybook/app/internal/upgrade/upgrade_check.h": {"postgres"},
-    "daybook/app/internal/upgrade/fold_record.h": {"postgres", "topics"},
-    "daybook/app/internal/upgrade/plan_upgrade.h": {"topics"},
-    "daybook/app/internal/upgrade/upgrade_planner.h": {"postgres", "topics"},
+    "daybook/app/internal/erasure_rule.h": {"erasure", "topics"},
+    "daybook/engine/internal/startup/schema_check.h": {"topics"},
+    "daybook/host/internal/store_repair.h": {"topics"},
+    "daybook/engine/internal/upgrade/fold_sample.h": {"postgres"},
+    "daybook/engine/internal/upgrade/upgrade_check.h": {"postgres"},
+    "daybook/engine/internal/upgrade/fold_record.h": {"postgres", "topics"},
+    "daybook/host/internal/plan_upgrade.h": {"topics"},
+    "daybook/app/internal/upgrade_planner.h": {"postgres", "topics"},
     "daybook/base/internal/backoff.h": {"bus", "process", "subscriptions", "erasure", "postgres", "topics", "app"},
     "daybook/base/internal/budget.h": {"store", "runtime", "process", "http", "grpc", "app", "subscriptions"},
     "daybook/base/internal/client_certificate.h": {"grpc", "http", "auth"},
@@ -181,7 +181,7 @@ SHARED_INTERNAL = {
 }
 
 # The members of public headers that have an "Internal to" note. Do not add any: declare a new member in a
-# header under internal/, such as app/internal/engine/engine_core.h.
+# header under internal/, such as engine/internal/engine_core.h.
 RELEASED_INTERNAL_MEMBERS = {
     "daybook/app/app.h": ["aggregates", "info", "parts"],
     "daybook/app/engine.h": [
@@ -291,7 +291,7 @@ THIRD_PARTY = [
         ["framework/daybook/base/", "framework/daybook/http/", "framework/daybook/store/rocks/",
          "framework/daybook/kafka/internal/tls_renewal.cc", "framework/daybook/auth/internal/key_set.cc", TESTS],
     ),
-    (r"^utf8proc\.h$", "utf8proc", ["framework/daybook/app/internal/lists/text_folding.cc"]),
+    (r"^utf8proc\.h$", "utf8proc", ["framework/daybook/api/internal/lists/text_folding.cc"]),
     (r"^xxhash\.h$", "xxHash", ["framework/daybook/base/"]),
     (r"^z(?:lib|conf)\.h$", "zlib", ["framework/daybook/cdc/", "framework/daybook/grpc/", EXAMPLE + "capture/", TESTS]),
     (r"^(?:spdlog|fmt)/", "spdlog", ["framework/daybook/base/log.cc"]),

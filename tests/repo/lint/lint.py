@@ -35,7 +35,7 @@ ALLOWED = [
     ("exit", "framework/daybook/base/internal/check.cc", "a broken invariant of the program ends it: DAYBOOK_CHECK"),
     ("clock", "framework/daybook/base/clock.cc", "the one place that reads the machine's clock"),
     ("mutex", "framework/daybook/base/internal/wait.h", "its timeout must follow the monotonic clock"),
-    ("example_words", "framework/daybook/app/identifiers.h", "the default of a released struct must stay"),
+    ("example_words", "framework/daybook/app/internal/identifiers.h", "the default of a released struct must stay"),
     ("raw_id", "framework/daybook/cdc/*.h", "Kafka's partitions are not ours, and are signed 32-bit numbers there"),
     ("regex", "framework/daybook/cdc/internal/connector_settings.cc", "an operator's patterns, on names of at most 127 bytes"),
     ("getenv", "tests/system/random/service/*", "it is configured before any flag is parsed"),

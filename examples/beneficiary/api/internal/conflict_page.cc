@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/html_text.h"
+#include "daybook/app/internal/html_text.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/internal/query.h"

@@ -8,7 +8,7 @@
 #include "beneficiary/api/internal/grpc_services.h"
 #include "beneficiary/api/v1/commands.grpc.pb.h"
 #include "daybook/app/caller.h"
-#include "daybook/app/conditions.h"
+#include "daybook/app/internal/conditions.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/grpc/internal/status.h"

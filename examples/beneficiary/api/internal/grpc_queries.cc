@@ -13,7 +13,7 @@
 #include "beneficiary/api/requirements.h"
 #include "beneficiary/api/v1/queries.grpc.pb.h"
 #include "daybook/app/caller.h"
-#include "daybook/app/identifiers.h"
+#include "daybook/app/internal/identifiers.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/grpc/unary_call.h"

@@ -11,7 +11,7 @@
 #include "beneficiary/api/write_body.h"
 #include "beneficiary/read_models/compat.h"
 #include "beneficiary/read_models/render.h"
-#include "daybook/app/write_head.h"
+#include "daybook/app/internal/write_head.h"
 #include "daybook/base/strings.h"
 #include "daybook/http/internal/query.h"
 

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/caller.h"
-#include "daybook/app/identifiers.h"
-#include "daybook/app/operation.h"
+#include "daybook/app/internal/identifiers.h"
+#include "daybook/app/internal/operation.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
 

@@ -6,7 +6,7 @@
 #include "beneficiary/api/internal/write_exchange.h"
 #include "beneficiary/api/write_body.h"
 #include "daybook/app/caller.h"
-#include "daybook/app/conditions.h"
+#include "daybook/app/internal/conditions.h"
 #include "daybook/base/strings.h"
 
 namespace beneficiary::api::internal {

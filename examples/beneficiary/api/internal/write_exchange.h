@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "beneficiary/api/internal/rest_context.h"
 #include "daybook/app/caller.h"
-#include "daybook/app/write_head.h"
+#include "daybook/app/internal/write_head.h"
 #include "daybook/core/decision.h"
 
 namespace beneficiary::api::internal {

@@ -6,7 +6,7 @@
 
 #include "beneficiary/api/tests/api_fixture.h"
 #include "beneficiary/domain/client.h"
-#include "daybook/app/admission.h"
+#include "daybook/app/internal/access/admission.h"
 
 namespace beneficiary {
 

@@ -15,7 +15,7 @@
 #include "beneficiary/api/identifiers.h"
 #include "beneficiary/api/tests/access_fixture.h"
 #include "beneficiary/domain/identity.h"
-#include "daybook/app/identifiers.h"
+#include "daybook/app/internal/identifiers.h"
 
 namespace beneficiary {
 

@@ -14,7 +14,7 @@
 #include "beneficiary/api/tests/refusal_kit.h"
 #include "beneficiary/api/v1/commands.grpc.pb.h"
 #include "beneficiary/api/v1/queries.grpc.pb.h"
-#include "daybook/app/identifiers.h"
+#include "daybook/app/internal/identifiers.h"
 #include "daybook/base/reason.h"
 #include "daybook/grpc/internal/server.h"
 #include "daybook/grpc/internal/status.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "beneficiary/api/tests/api_fixture.h"
-#include "daybook/app/admission.h"
+#include "daybook/app/internal/access/admission.h"
 #include "daybook/testing/fake_clock.h"
 
 namespace beneficiary {

@@ -7,7 +7,7 @@
 
 #include "beneficiary/api/identifiers.h"
 #include "beneficiary/api/tests/api_fixture.h"
-#include "daybook/app/identifiers.h"
+#include "daybook/app/internal/identifiers.h"
 
 namespace beneficiary {
 namespace {

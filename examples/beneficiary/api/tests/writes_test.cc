@@ -7,7 +7,7 @@
 #include "beneficiary/api/identifiers.h"
 #include "beneficiary/api/tests/api_fixture.h"
 #include "beneficiary/domain/identity.h"
-#include "daybook/app/identifiers.h"
+#include "daybook/app/internal/identifiers.h"
 #include "daybook/testing/eventually.h"
 
 namespace beneficiary {

@@ -4,9 +4,8 @@
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/conditions.h"
-#include "daybook/app/internal/lists/list_index.h"
-#include "daybook/app/internal/startup/model_records.h"
+#include "daybook/app/internal/conditions.h"
+#include "daybook/app/internal/schemas/model_records.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/model_tables.h"
 
@@ -56,7 +55,7 @@ absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, 
   }
   // A read model skips the events of aggregates that it does not show.
   for (const AggregatePart& aggregate : parts.aggregates) aggregate.recognise(runner);
-  return AddIndexes(parts, runner);
+  return parts.add_indexes != nullptr ? parts.add_indexes(parts, runner) : absl::OkStatus();
 }
 
 }  // namespace daybook::app::internal

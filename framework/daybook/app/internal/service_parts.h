@@ -17,7 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/app/admission.h"
+#include "daybook/app/internal/access/admission.h"
 #include "daybook/app/internal/event_parts.h"
 #include "daybook/app/internal/query_part.h"
 #include "daybook/bus/internal/command_router.h"
@@ -315,6 +315,8 @@ struct ServiceParts {
   std::vector<ProtectionPart> protections;
   // If these are only some of an app's parts, the access rules come from all of them. May be null.
   std::shared_ptr<const ServiceParts> whole;
+  // Gives the read models the indexes of their lists. App sets it.
+  absl::Status (*add_indexes)(const ServiceParts&, projection::ProjectionRunner&) = nullptr;
 
   void NoteRoute(Route kind) {
     last_route = kind;

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "daybook/app/internal/api/access_checks.h"
+#include "daybook/app/internal/access/access_checks.h"
 #include "daybook/app/pipeline.h"
 #include "daybook/app/ports.h"
 #include "daybook/app/tests/owned_accounts.h"

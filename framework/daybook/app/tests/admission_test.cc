@@ -1,4 +1,4 @@
-#include "daybook/app/admission.h"
+#include "daybook/app/internal/access/admission.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

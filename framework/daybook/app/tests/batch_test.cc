@@ -1,4 +1,4 @@
-#include "daybook/app/batch.h"
+#include "daybook/api/internal/batch.h"
 
 #include <gmock/gmock.h>
 #include <grpcpp/grpcpp.h>

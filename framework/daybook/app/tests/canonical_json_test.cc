@@ -1,4 +1,4 @@
-#include "daybook/app/canonical_json.h"
+#include "daybook/app/internal/json/canonical_json.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "absl/strings/str_format.h"
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/json_text.h"
 
 namespace daybook::app {
 namespace {

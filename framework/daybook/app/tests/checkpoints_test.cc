@@ -1,4 +1,4 @@
-#include "daybook/app/checkpoints.h"
+#include "daybook/app/internal/checkpoints.h"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "daybook/app/status_json.h"
+#include "daybook/app/internal/json/status_json.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/http/server.h"
 #include "daybook/http/testing/client.h"

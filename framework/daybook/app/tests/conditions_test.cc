@@ -1,4 +1,4 @@
-#include "daybook/app/conditions.h"
+#include "daybook/app/internal/conditions.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

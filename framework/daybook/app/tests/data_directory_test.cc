@@ -1,4 +1,4 @@
-#include "daybook/app/data_directory.h"
+#include "daybook/app/internal/data_directory.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "daybook/app/internal/startup/new_store.h"
+#include "daybook/app/internal/new_store.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/temporary_directory.h"

@@ -14,7 +14,7 @@
 #include <string>
 #include <utility>
 
-#include "daybook/app/data_wait.h"
+#include "daybook/app/internal/data_wait.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/internal/environment.h"

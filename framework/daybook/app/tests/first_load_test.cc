@@ -1,4 +1,4 @@
-#include "daybook/app/first_load.h"
+#include "daybook/admin/internal/first_load.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

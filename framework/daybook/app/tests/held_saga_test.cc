@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
-#include "daybook/app/internal/upgrade/plan_upgrade.h"
 #include "daybook/app/tests/owned_accounts.h"
+#include "daybook/host/internal/plan_upgrade.h"
 #include "daybook/process/saga.h"
 #include "daybook/testing/fake_clock.h"
 

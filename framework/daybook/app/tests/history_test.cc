@@ -1,5 +1,5 @@
 // A service whose log was restored, rolled back or lost.
-#include "daybook/app/history.h"
+#include "daybook/app/internal/history.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -5,9 +5,9 @@
 
 #include <limits>
 
-#include "daybook/app/internal/admin/status_registry.h"
-#include "daybook/app/internal/restart_watch.h"
-#include "daybook/app/internal/startup/core_count.h"
+#include "daybook/app/internal/core_count.h"
+#include "daybook/app/internal/status_registry.h"
+#include "daybook/host/internal/restart_watch.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/temporary_directory.h"
 

@@ -1,9 +1,9 @@
-#include "daybook/app/identifiers.h"
+#include "daybook/app/internal/identifiers.h"
 
 #include <gtest/gtest.h>
 
 #include "absl/strings/escaping.h"
-#include "daybook/app/internal/base64.h"
+#include "daybook/app/internal/json/base64.h"
 
 namespace daybook::app {
 namespace {

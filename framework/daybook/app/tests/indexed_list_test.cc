@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "daybook/app/tests/owned_accounts.h"
-#include "daybook/app/verify.h"
+#include "daybook/host/internal/verify.h"
 #include "daybook/projection/internal/row_index.h"
 #include "daybook/store/memory/memory_key_value.h"
 #include "daybook/store/rocks/rocks_key_value.h"

@@ -1,4 +1,4 @@
-#include "daybook/app/lag_board.h"
+#include "daybook/app/internal/metrics/lag_board.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 #include <boost/json.hpp>
 #include <string>
 
-#include "daybook/app/read_model_status.h"
+#include "daybook/app/internal/read_model_status.h"
 #include "daybook/app/tests/parcel.h"
 
 namespace daybook::app {

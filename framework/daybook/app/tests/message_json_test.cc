@@ -20,7 +20,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/json/flat_json.h"
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/json_text.h"
 #include "daybook_test/v1/parcel.pb.h"
 
 namespace daybook::app {

@@ -1,4 +1,4 @@
-#include "daybook/app/model_pages.h"
+#include "daybook/admin/internal/model_pages.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

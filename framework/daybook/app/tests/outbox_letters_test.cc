@@ -1,4 +1,4 @@
-#include "daybook/app/internal/admin/outbox_letters.h"
+#include "daybook/admin/internal/outbox_letters.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -16,9 +16,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
-#include "daybook/app/internal/upgrade/plan_upgrade.h"
 #include "daybook/app/json_calls.h"
 #include "daybook/app/tests/outbox_fixture.h"
+#include "daybook/host/internal/plan_upgrade.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/runtime/internal/outbox_cursors.h"
 #include "daybook/testing/eventually.h"

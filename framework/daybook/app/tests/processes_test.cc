@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/admin/internal/process_metrics.h"
 #include "daybook/app/app.h"
-#include "daybook/app/process_metrics.h"
-#include "daybook/app/read_model_status.h"
+#include "daybook/app/internal/read_model_status.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/observe/metrics.h"
 #include "daybook/process/internal/todo_list.h"

@@ -1,4 +1,4 @@
-#include "daybook/app/internal/startup/schema_changes.h"
+#include "daybook/app/internal/schemas/schema_changes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -4,10 +4,10 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "daybook/app/internal/lists/search_text.h"
-#include "daybook/app/internal/lists/text_folding.h"
+#include "daybook/api/internal/lists/search_text.h"
+#include "daybook/api/internal/lists/text_folding.h"
 #include "daybook/app/tests/courses.h"
-#include "daybook/app/verify.h"
+#include "daybook/host/internal/verify.h"
 #include "daybook/http/internal/query.h"
 
 namespace daybook::app::owned {

@@ -1,4 +1,4 @@
-#include "daybook/app/state_page.h"
+#include "daybook/admin/internal/state_page.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "daybook/app/internal/upgrade/tag_check.h"
+#include "daybook/engine/internal/upgrade/tag_check.h"
 
 #include <gtest/gtest.h>
 

@@ -15,10 +15,10 @@
 
 #include "absl/strings/match.h"
 #include "daybook/app/app.h"
-#include "daybook/app/internal/engine/command_gate.h"
-#include "daybook/app/verify.h"
 #include "daybook/base/reason.h"
 #include "daybook/core/projection.h"
+#include "daybook/engine/internal/command_gate.h"
+#include "daybook/host/internal/verify.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/fake_clock.h"

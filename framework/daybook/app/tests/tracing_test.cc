@@ -1,4 +1,4 @@
-#include "daybook/app/tracing.h"
+#include "daybook/host/internal/tracing.h"
 
 #include <gmock/gmock.h>
 #include <grpcpp/grpcpp.h>

@@ -2,8 +2,8 @@
 #define DAYBOOK_AUTH_INTERNAL_CONSOLE_LOGIN_H_
 
 #include "absl/status/status.h"
-#include "daybook/app/edge_settings.h"
 #include "daybook/app/host.h"
+#include "daybook/app/internal/edge_settings.h"
 #include "daybook/auth/internal/issuer.h"
 #include "daybook/auth/internal/verifier.h"
 

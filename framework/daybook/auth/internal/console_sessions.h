@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
-#include "daybook/app/edge_settings.h"
+#include "daybook/app/internal/edge_settings.h"
 #include "daybook/auth/internal/console_client.h"
 #include "daybook/auth/internal/sealed_cookie.h"
 

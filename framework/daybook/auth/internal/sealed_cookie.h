@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "daybook/app/admission.h"
+#include "daybook/app/internal/access/admission.h"
 
 namespace daybook::auth::internal {
 

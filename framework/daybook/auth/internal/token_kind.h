@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/app/admission.h"
+#include "daybook/app/internal/access/admission.h"
 #include "daybook/auth/internal/trust.h"
 
 // Holds a token to the purpose and the sender that it names. Every error is TOKEN_INVALID.

@@ -10,9 +10,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "daybook/admin/internal/process_watch.h"
 #include "daybook/app/app.h"
 #include "daybook/app/pipeline.h"
-#include "daybook/app/process_watch.h"
 #include "daybook/auth/internal/sealed_cookie.h"
 #include "daybook/auth/internal/token_cache.h"
 #include "daybook/base/hash.h"

@@ -14,7 +14,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/json_text.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 

@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "daybook/app/data_directory.h"
+#include "daybook/app/internal/data_directory.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/capture/internal/live_gateway.h"
 #include "daybook/cdc/internal/gateway.h"

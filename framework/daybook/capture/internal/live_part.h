@@ -5,8 +5,8 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "daybook/app/data_directory.h"
 #include "daybook/app/host.h"
+#include "daybook/app/internal/data_directory.h"
 #include "daybook/capture/internal/live_gateway.h"
 #include "daybook/kafka/internal/kafka_bus.h"
 

@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/store/internal/history.h"
 
 namespace daybook::capture::internal {

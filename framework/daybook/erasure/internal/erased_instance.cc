@@ -9,10 +9,10 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/internal/personal_data.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/erasure/internal/sweep/rewrite.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/pending_work.h"

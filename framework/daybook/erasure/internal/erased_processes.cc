@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/erasure/internal/erased_instance.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/v1/process.pb.h"

@@ -11,10 +11,10 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/fixed_input.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/erasure/internal/rules.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/runtime/internal/aggregate_ops.h"

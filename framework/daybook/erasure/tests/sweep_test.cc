@@ -4,10 +4,10 @@
 #include <variant>
 
 #include "absl/strings/match.h"
-#include "daybook/app/verify.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/erasure/internal/stream_search.h"
 #include "daybook/erasure/tests/patients.h"
+#include "daybook/host/internal/verify.h"
 #include "daybook/process/saga.h"
 #include "daybook/projection/internal/rebuilds.h"
 #include "daybook/subscriptions/serve.h"

@@ -7,7 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/app/build_id.h"
+#include "daybook/app/internal/build_id.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"

@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 
 namespace daybook::postgres::internal {
 namespace {

@@ -3,12 +3,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/upgrade/fold_record.h"
-#include "daybook/app/internal/upgrade/upgrade_check.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/upgrade/fold_record.h"
+#include "daybook/engine/internal/upgrade/upgrade_check.h"
 #include "daybook/postgres/internal/model.h"
 
 namespace daybook::postgres::internal {

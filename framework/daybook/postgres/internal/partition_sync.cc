@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/internal/envelope.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/postgres/internal/catalog.h"
 
 namespace daybook::postgres::internal {

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "daybook/app/internal/engine/engine_core.h"
-#include "daybook/app/internal/upgrade/fold_sample.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
+#include "daybook/engine/internal/upgrade/fold_sample.h"
 
 namespace daybook::postgres::internal {
 namespace {

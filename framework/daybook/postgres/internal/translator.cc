@@ -7,10 +7,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 
 namespace daybook::postgres::internal {

@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/json_text.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/internal/trace_context.h"
 #include "daybook/base/internal/uuid_source.h"

@@ -15,7 +15,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "daybook/app/answers.h"
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/json_text.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/budget.h"

@@ -5,10 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/store/internal/movable_log.h"
 #include "daybook/v1/subscriptions.pb.h"
 

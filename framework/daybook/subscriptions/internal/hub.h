@@ -12,7 +12,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/app/admission.h"
+#include "daybook/app/internal/access/admission.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/observe/metrics.h"
 #include "daybook/subscriptions/internal/scheduler.h"

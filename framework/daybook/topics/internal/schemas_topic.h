@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/bus/internal/bus.h"
+#include "daybook/engine/internal/startup/schema_check.h"
 
 // The topic on which the writers of a journal, or of event topics, list their schemas for programs that have no log to
 // compare with. Each record is one entry of a SchemaHistory. Earlier releases neither write nor read it, and their

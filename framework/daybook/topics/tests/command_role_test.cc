@@ -6,7 +6,7 @@
 #include "absl/flags/commandlineflag.h"
 #include "absl/flags/reflection.h"
 #include "absl/strings/str_split.h"
-#include "daybook/app/status_json.h"
+#include "daybook/app/internal/json/status_json.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/internal/command_record.h"

@@ -12,8 +12,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
-#include "daybook/app/verify.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
+#include "daybook/host/internal/verify.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/testing/temporary_directory.h"

@@ -3,11 +3,11 @@
 #include <set>
 
 #include "absl/strings/match.h"
-#include "daybook/app/internal/engine/peer_channel.h"
-#include "daybook/app/shared_log.h"
+#include "daybook/app/internal/shared_log.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/internal/send_and_wait.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
+#include "daybook/engine/internal/peer_channel.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/forwarding_bus.h"
 #include "daybook/topics/internal/publish/stage_work.h"

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/identifiers.h"
+#include "daybook/app/internal/identifiers.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/grpc/internal/status.h"
 #include "daybook/http/testing/client.h"

@@ -2,7 +2,7 @@
 #include <sstream>
 #include <string>
 
-#include "daybook/app/verify.h"
+#include "daybook/host/internal/verify.h"
 #include "daybook/tool/backup.h"
 #include "daybook/tool/backup_command.h"
 #include "daybook/tool/data_source.h"

@@ -8,8 +8,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/upgrade/fold_record.h"
 #include "daybook/app/tests/other_methods.h"
+#include "daybook/engine/internal/upgrade/fold_record.h"
 #include "daybook/projection/states.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/topics/tests/query_role_fixture.h"

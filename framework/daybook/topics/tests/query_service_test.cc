@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/identifiers.h"
+#include "daybook/app/internal/identifiers.h"
 #include "daybook/app/tests/parcel.h"
 #include "daybook/base/reason.h"
 #include "daybook/grpc/internal/status.h"

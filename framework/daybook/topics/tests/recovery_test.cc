@@ -17,11 +17,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/engine/command_gate.h"
 #include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/internal/event_record.h"
 #include "daybook/bus/internal/topic_event_source.h"
+#include "daybook/engine/internal/command_gate.h"
 #include "daybook/runtime/tests/named.h"
 #include "daybook/store/internal/history.h"
 #include "daybook/testing/eventually.h"

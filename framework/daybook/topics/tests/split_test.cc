@@ -10,8 +10,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
-#include "daybook/app/history.h"
-#include "daybook/app/identifiers.h"
+#include "daybook/app/internal/history.h"
+#include "daybook/app/internal/identifiers.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/runtime/tests/account.h"

@@ -9,9 +9,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/app/internal/access/access_checks.h"
 #include "daybook/app/internal/access/exposures.h"
 #include "daybook/app/internal/access/query_condition.h"
-#include "daybook/app/internal/api/access_checks.h"
 #include "daybook/base/status.h"
 
 namespace daybook::app::internal {

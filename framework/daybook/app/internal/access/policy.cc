@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "daybook/app/internal/api/path_template.h"
+#include "daybook/app/internal/path_template.h"
 
 namespace daybook::app::internal {
 namespace {

@@ -1,4 +1,4 @@
-#include "daybook/app/canonical_json.h"
+#include "daybook/app/internal/json/canonical_json.h"
 
 #include <algorithm>
 #include <boost/json/value.hpp>
@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/json_text.h"
 
 namespace daybook::app {
 

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <type_traits>
 
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/json_text.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::app::internal {

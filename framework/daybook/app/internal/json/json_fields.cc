@@ -1,4 +1,4 @@
-#include "daybook/app/json_fields.h"
+#include "daybook/app/internal/json/json_fields.h"
 
 #include <algorithm>
 #include <boost/json/value.hpp>

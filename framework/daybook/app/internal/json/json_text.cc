@@ -1,4 +1,4 @@
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/json_text.h"
 
 #include <array>
 #include <boost/json.hpp>

@@ -1,4 +1,4 @@
-#include "daybook/app/masked_json.h"
+#include "daybook/app/internal/json/masked_json.h"
 
 #include <boost/json.hpp>
 #include <string>

@@ -1,8 +1,8 @@
-#include "daybook/app/status_json.h"
+#include "daybook/app/internal/json/status_json.h"
 
 #include <boost/json.hpp>
 
-#include "daybook/app/json_text.h"
+#include "daybook/app/internal/json/json_text.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::app {

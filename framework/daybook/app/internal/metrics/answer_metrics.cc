@@ -1,4 +1,4 @@
-#include "daybook/app/answer_metrics.h"
+#include "daybook/app/internal/metrics/answer_metrics.h"
 
 #include <algorithm>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "daybook/app/lag_board.h"
+#include "daybook/app/internal/metrics/lag_board.h"
 
 #include <algorithm>
 #include <utility>

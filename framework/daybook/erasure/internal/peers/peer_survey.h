@@ -12,8 +12,8 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/app/engine.h"
-#include "daybook/app/internal/engine/peer_channel.h"
 #include "daybook/base/internal/periodic_task.h"
+#include "daybook/engine/internal/peer_channel.h"
 #include "daybook/erasure/internal/peers/roster.h"
 #include "daybook/v1/erasure.pb.h"
 

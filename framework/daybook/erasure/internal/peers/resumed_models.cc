@@ -6,10 +6,10 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/erasure/internal/peers/peer_readers.h"
 #include "daybook/erasure/internal/sweep/rewrite.h"
 #include "daybook/projection/internal/model_marks.h"

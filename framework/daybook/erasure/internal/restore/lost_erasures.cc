@@ -4,8 +4,8 @@
 #include <string_view>
 #include <utility>
 
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/projection/internal/model_marks.h"
 
 namespace daybook::erasure::internal {

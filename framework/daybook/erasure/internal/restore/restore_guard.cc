@@ -8,10 +8,10 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/internal/envelope.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/store/rocks/internal/log_rewrite.h"
 
 namespace daybook::erasure::internal {

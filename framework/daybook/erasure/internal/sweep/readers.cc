@@ -2,8 +2,8 @@
 
 #include <cstddef>
 
-#include "daybook/app/internal/engine/engine_core.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/store/internal/movable_log.h"
 
 namespace daybook::erasure::internal {

@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/engine/log_readers.h"
+#include "daybook/engine/internal/log_readers.h"
 #include "daybook/erasure/internal/erasure_list.h"
 #include "daybook/erasure/internal/peers/resumed_models.h"
 

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "daybook/app/status_json.h"
+#include "daybook/app/internal/json/status_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/seal.h"

@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "absl/synchronization/mutex.h"
-#include "daybook/app/internal/engine/peer_channel.h"
-#include "daybook/app/shared_log.h"
+#include "daybook/app/internal/shared_log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/cluster/internal/instance.h"
 #include "daybook/cluster/internal/instance_access.h"
 #include "daybook/cluster/internal/moving_store.h"
+#include "daybook/engine/internal/peer_channel.h"
 #include "daybook/process/internal/todo_list.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/projector.h"

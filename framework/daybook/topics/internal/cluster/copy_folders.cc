@@ -14,7 +14,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/app/data_directory.h"
+#include "daybook/app/internal/data_directory.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/data_layout.h"

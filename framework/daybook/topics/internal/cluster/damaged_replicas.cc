@@ -6,7 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/app/data_directory.h"
+#include "daybook/app/internal/data_directory.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"

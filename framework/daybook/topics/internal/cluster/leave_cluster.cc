@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/data_directory.h"
+#include "daybook/app/internal/data_directory.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/history_file.h"

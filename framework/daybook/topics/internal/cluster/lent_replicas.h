@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "daybook/app/host.h"
-#include "daybook/app/internal/engine/peer_channel.h"
+#include "daybook/engine/internal/peer_channel.h"
 #include "daybook/topics/internal/cluster/checkpoint_advance.h"
 
 namespace daybook::topics::internal {

@@ -10,8 +10,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/app/data_directory.h"
-#include "daybook/app/schemas.h"
+#include "daybook/app/internal/data_directory.h"
+#include "daybook/app/internal/schemas/schemas.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/relocation.h"

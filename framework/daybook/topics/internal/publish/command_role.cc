@@ -4,13 +4,13 @@
 #include <optional>
 #include <utility>
 
-#include "daybook/app/first_load.h"
-#include "daybook/app/internal/engine/command_gate.h"
-#include "daybook/app/internal/engine/peer_channel.h"
-#include "daybook/app/status_json.h"
+#include "daybook/admin/internal/first_load.h"
+#include "daybook/app/internal/json/status_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/dead_letter_topics.h"
+#include "daybook/engine/internal/command_gate.h"
+#include "daybook/engine/internal/peer_channel.h"
 #include "daybook/observe/internal/lag_watch.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/publish/latencies.h"

@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/app/first_load.h"
+#include "daybook/admin/internal/first_load.h"
 #include "daybook/bus/internal/admin.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/bus/internal/command_consumer.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "daybook/app/status_json.h"
+#include "daybook/app/internal/json/status_json.h"
 
 namespace daybook::topics::internal {
 namespace {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "daybook/app/internal/admin/status_registry.h"
+#include "daybook/app/internal/status_registry.h"
 #include "daybook/bus/internal/dead_letter_box.h"
 #include "daybook/observe/metrics.h"
 #include "daybook/topics/internal/publish/topic_stages.h"

@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "daybook/app/internal/startup/erasure_rule.h"
+#include "daybook/app/internal/erasure_rule.h"
 #include "daybook/kafka/internal/kafka_bus.h"
 #include "daybook/topics/internal/publish/command_role.h"
 

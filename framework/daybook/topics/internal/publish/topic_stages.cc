@@ -5,7 +5,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "daybook/app/internal/engine/command_gate.h"
 #include "daybook/base/internal/backoff.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
@@ -14,6 +13,7 @@
 #include "daybook/bus/internal/new_topic.h"
 #include "daybook/bus/internal/retention.h"
 #include "daybook/bus/internal/topic_setup.h"
+#include "daybook/engine/internal/command_gate.h"
 
 namespace daybook::topics::internal {
 namespace {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "daybook/app/host.h"
-#include "daybook/app/internal/startup/schema_check.h"
 #include "daybook/bus/internal/bus.h"
+#include "daybook/engine/internal/startup/schema_check.h"
 #include "daybook/projection/internal/event_source.h"
 #include "daybook/topics/internal/query/command_service_watch.h"
 

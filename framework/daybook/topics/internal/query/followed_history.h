@@ -9,7 +9,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/app/history.h"
+#include "daybook/app/internal/history.h"
 #include "daybook/core/strong.h"
 #include "daybook/store/internal/history.h"
 

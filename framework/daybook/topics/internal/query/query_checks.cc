@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/data_directory.h"
+#include "daybook/app/internal/data_directory.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/store/memory/memory_event_store.h"

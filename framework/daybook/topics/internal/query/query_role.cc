@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/admin/internal/first_load.h"
 #include "daybook/app/engine.h"
-#include "daybook/app/first_load.h"
 #include "daybook/app/ticks.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/backoff.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/shared_log.h"
+#include "daybook/app/internal/shared_log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/forwarding/internal/command_links.h"

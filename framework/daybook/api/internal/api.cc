@@ -1,0 +1,204 @@
+#include "daybook/api/internal/api.h"
+
+#include <google/protobuf/descriptor.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/app/internal/access/policy.h"
+#include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+#include "daybook/core/key.h"
+
+namespace daybook::app::internal {
+
+namespace {
+
+bool Has(const std::vector<AggregatePart>& aggregates, const std::string& category) {
+  return std::any_of(aggregates.begin(), aggregates.end(), [&](const auto& one) { return one.category == category; });
+}
+
+absl::Status CheckCommand(const ServiceParts& parts, const CommandPart& command, const PathTemplate& path) {
+  const google::protobuf::Descriptor& type = *command.type->GetDescriptor();
+  const std::string place = absl::StrCat("the route ", command.path, " for ", type.full_name(), ": ");
+  if (!Has(parts.aggregates, command.category)) {
+    return absl::InvalidArgumentError(absl::StrCat(place, "add its aggregate first, with App::Add"));
+  }
+  if (command.method == http::Method::kGet || command.method == http::Method::kHead) {
+    return absl::InvalidArgumentError(absl::StrCat(place, "a command changes something, so it cannot be a GET"));
+  }
+  if (!path.HasId() && command.method != http::Method::kPost) {
+    return absl::InvalidArgumentError(absl::StrCat(place, "{id} is missing, which names the aggregate"));
+  }
+  for (const std::string& variable : path.variables()) {
+    if (variable == "id" || type.FindFieldByName(variable) != nullptr) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat(place, "the message has no field ", variable, " for {", variable, "}"));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<const ModelPart*> ModelOfRoute(const ServiceParts& parts, const std::string& path,
+                                              const std::string& name) {
+  const auto model = std::ranges::find(parts.models, name, &ModelPart::name);
+  if (model != parts.models.end()) return &*model;
+  return absl::InvalidArgumentError(
+      absl::StrCat("the route ", path, ": add its read model ", name, " first, with App::Project"));
+}
+
+absl::Status CheckHasRows(const ServiceParts& parts, const std::string& path, const std::string& name) {
+  DAYBOOK_ASSIGN_OR_RETURN(const ModelPart* const model, ModelOfRoute(parts, path, name));
+  if (!model->is_external) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("the route ", path, ": the rows of ", name,
+                                                 " are in another store. Read them with an asynchronous App::Query"));
+}
+
+// An external read model can replace an embedded one of the same name.
+bool HasEnabledModel(const ServiceParts& parts, const QueryPart& query) {
+  return std::ranges::any_of(parts.models, [&](const ModelPart& model) {
+    return model.name == query.model && (!model.is_external || !query.read) && (!model.is_wanted || model.is_wanted());
+  });
+}
+
+absl::StatusOr<QueryRoute> QueryRouteOf(const ServiceParts& parts, const QueryPart& query) {
+  if (query.read) DAYBOOK_RETURN_IF_ERROR(CheckHasRows(parts, query.path, query.model));
+  const google::protobuf::Descriptor& type = *query.request->GetDescriptor();
+  const std::string place = absl::StrCat("the route ", query.path, " for ", type.full_name(), ": ");
+  PathTemplate path(query.path);
+  for (const std::string& variable : path.variables()) {
+    const FieldDescriptor* const field = type.FindFieldByName(variable);
+    if (field != nullptr && !field->is_repeated()) continue;
+    return absl::InvalidArgumentError(absl::StrCat(place, "the message has no singular field for {", variable, "}"));
+  }
+  for (int i = 0; i < type.field_count(); ++i) {
+    if (TakesParameter(*type.field(i))) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat(place, "no parameter can set the field ", type.field(i)->name(), ". Use scalars and Timestamps"));
+  }
+  return QueryRoute{&query, std::move(path), std::make_shared<QueryRules>(QueryRules::Of(parts, query))};
+}
+
+absl::StatusOr<HistoryRoute> HistoryRouteOf(const ServiceParts& parts, const HistoryPart& history) {
+  const std::string place = absl::StrCat("the route ", history.path, ": ");
+  const auto aggregate = std::ranges::find(parts.aggregates, history.category, &AggregatePart::category);
+  if (aggregate == parts.aggregates.end()) {
+    return absl::InvalidArgumentError(absl::StrCat(place, "add its aggregate first, with App::Add"));
+  }
+  if (PathTemplate(history.path).variables() != std::vector<std::string>{"id"}) {
+    return absl::InvalidArgumentError(absl::StrCat(place, "a history's path has {id}, and no other variable"));
+  }
+  return HistoryRoute{&history, RequirementsOf(parts, history), history.decoder_of(aggregate->upcasters)};
+}
+
+// The view of what a command with {id} changes: the one with the longest path that the command's is at or below.
+const ViewRoute* ShownBy(const std::vector<std::unique_ptr<ViewRoute>>& views, const PathTemplate& path) {
+  const ViewRoute* found = nullptr;
+  for (const auto& view : views) {
+    if (view->part->kind != ViewPart::Kind::kOne || !path.HasId() || !path.IsAtOrBelow(view->path)) continue;
+    if (found == nullptr || view->path.resource().size() > found->path.resource().size()) found = view.get();
+  }
+  return found;
+}
+
+// The view of what a command without {id} creates: the one at its path and /{id}, or else the one that shows what
+// another command does to such an aggregate.
+const ViewRoute* ShownOnceCreated(const Api& api, const CommandRoute& creating) {
+  for (const auto& view : api.views) {
+    const bool below = view->path.resource() == creating.path.resource() + "/{id}";
+    if (below && view->part->kind == ViewPart::Kind::kOne) return view.get();
+  }
+  for (const CommandRoute& other : api.commands) {
+    const bool by_id = other.shows != nullptr && other.shows->path.variables() == std::vector<std::string>{"id"};
+    if (by_id && other.part->category == creating.part->category) return other.shows;
+  }
+  return nullptr;
+}
+
+// Whether `view` joins a variable of a command's path with other parts to a key.
+bool JoinsToKey(const ViewRoute& view, const PathTemplate& path, const std::string& variable) {
+  const std::vector<std::string>& parts = view.path.variables();
+  if (view.part->kind == ViewPart::Kind::kOne && parts.size() < 2) return false;
+  if (std::find(parts.begin(), parts.end(), variable) == parts.end()) return false;
+  // Each kind of resource has its own {id}.
+  const auto before_id = [](const PathTemplate& of) { return of.resource().substr(0, of.resource().find("{id}")); };
+  return variable != "id" || before_id(view.path) == before_id(path);
+}
+
+}  // namespace
+
+std::string CommandRoute::AmbiguousVariable(const VariableValue& value) const {
+  for (const std::string& variable : key_parts) {
+    if (value(variable).find('/') != std::string::npos) return variable;
+  }
+  return "";
+}
+
+RowKey ViewRoute::KeyOf(const VariableValue& value) const {
+  RowKey key;
+  for (const std::string& variable : path.variables()) {
+    daybook::internal::AppendKeyPart(key.parts.emplace_back(variable, value(variable)).second, key.text);
+    key.text.push_back('/');
+  }
+  if (part->kind == ViewPart::Kind::kList || key.parts.empty()) return key;
+  key.text.pop_back();
+  if (key.parts.size() == 1) key.text = key.parts.front().second;  // it may be an aggregate's key
+  return key;
+}
+
+absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const ServiceParts& parts, Engine& engine,
+                                                     std::shared_ptr<Admission> admission, absl::Status write_refusal,
+                                                     LongReads* long_reads) {
+  Pipeline pipeline({engine.models(), &engine, admission, &engine.history()}, {.service = service});
+  auto api = std::make_shared<Api>(
+      Api{std::move(service), std::move(pipeline), engine, std::move(admission), std::move(write_refusal), long_reads});
+  for (const ViewPart& view : parts.views) {
+    DAYBOOK_RETURN_IF_ERROR(CheckHasRows(parts, view.path, view.model));
+    DAYBOOK_ASSIGN_OR_RETURN(ListFields fields, ListFields::Of(parts, view));
+    api->views.push_back(std::make_unique<ViewRoute>(
+        ViewRoute{&view, PathTemplate(view.path), RequirementsOf(parts, view), std::move(fields)}));
+  }
+  for (const QueryPart& query : parts.queries) {
+    DAYBOOK_RETURN_IF_ERROR(ModelOfRoute(parts, query.path, query.model).status());
+    DAYBOOK_ASSIGN_OR_RETURN(QueryRoute route, QueryRouteOf(parts, query));
+    if (HasEnabledModel(parts, query)) api->queries.push_back(std::move(route));
+  }
+  for (const HistoryPart& history : parts.histories) {
+    DAYBOOK_ASSIGN_OR_RETURN(api->histories.emplace_back(), HistoryRouteOf(parts, history));
+  }
+  for (const CommandPart& command : parts.commands) {
+    PathTemplate path(command.path);
+    DAYBOOK_RETURN_IF_ERROR(CheckCommand(parts, command, path));
+    const ViewRoute* const shows = ShownBy(api->views, path);
+    api->commands.push_back({&command, std::move(path), shows});
+  }
+  for (CommandRoute& command : api->commands) {
+    if (!command.path.HasId()) command.shows = ShownOnceCreated(*api, command);
+    if (command.shows != nullptr && engine.models().External(command.shows->part->model) != nullptr) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the route ", command.part->path, " responds with a row of ", command.shows->part->model,
+                       ", which is in another store. Keep that read model embedded, or give its view another path"));
+    }
+    for (const std::string& variable : command.path.variables()) {
+      if (const auto* field = command.part->type->GetDescriptor()->FindFieldByName(variable)) {
+        command.path_fields.push_back(field);
+      }
+      const auto joins = [&](const auto& view) { return JoinsToKey(*view, command.path, variable); };
+      if (std::any_of(api->views.begin(), api->views.end(), joins)) command.key_parts.push_back(variable);
+    }
+  }
+  return api;
+}
+
+OperationLinks Api::LinksOf(const WriteResult& result) const {
+  const runtime::CommandOutcome& outcome = result.outcome;
+  OperationLinks links = {.operations = "/operations/", .token = result.token};
+  const auto route = std::find_if(commands.rbegin(), commands.rend(), [&](const CommandRoute& one) {
+    return one.part->category == outcome.stream.category() && one.path.variables().size() == 1 && one.path.HasId();
+  });
+  if (route == commands.rend()) return links;
+  links.resource = route->path.Fill([&](std::string_view) { return std::string(outcome.stream.key()); });
+  return links;
+}
+
+}  // namespace daybook::app::internal

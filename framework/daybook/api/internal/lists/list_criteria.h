@@ -1,0 +1,53 @@
+#ifndef DAYBOOK_API_INTERNAL_LISTS_LIST_CRITERIA_H_
+#define DAYBOOK_API_INTERNAL_LISTS_LIST_CRITERIA_H_
+
+#include <array>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "daybook/api/internal/lists/list_fields.h"
+#include "daybook/api/internal/lists/list_index.h"
+
+// Parses a list's parameters. Thread safety: value types.
+namespace daybook::app::internal {
+
+// The suffixes of range parameters, as in holder.gte.
+inline constexpr std::array<std::string_view, 4> kRangeOperators = {"gt", "gte", "lt", "lte"};
+
+// Which rows a request asks for, and in which order.
+struct ListCriteria {
+  // A field must have any of these values.
+  struct Values {
+    std::set<std::string> exact;
+    std::vector<std::string> terms;  // empty if the field is not indexed
+  };
+  // A field must have a sort key in [begin, end).
+  struct Span {
+    std::string begin = kFirstSortKey;
+    std::string end = kAbsentSortKey;
+  };
+  using Range = std::map<SortDirection, Span>;
+
+  // Fails with BAD_PARAMETER. `list` must outlive the result.
+  static absl::StatusOr<ListCriteria> Parse(const ListFields& list,
+                                            const std::vector<std::pair<std::string, std::string>>& parameters);
+
+  bool Admits(const Message& row) const;
+
+  const ListFields* list;
+  std::map<const FieldDescriptor*, Values> values = {};
+  std::map<const FieldDescriptor*, Range> ranges = {};
+  std::vector<SearchWord> words = {};   // the row must match each
+  std::string symbols = {};             // of a search without words; a searched field must contain them
+  std::optional<SortOrder> order = {};  // nullopt = by key
+};
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_API_INTERNAL_LISTS_LIST_CRITERIA_H_

@@ -1,0 +1,46 @@
+#ifndef DAYBOOK_API_INTERNAL_LISTS_LIST_PAGES_H_
+#define DAYBOOK_API_INTERNAL_LISTS_LIST_PAGES_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "daybook/api/internal/reads.h"
+
+// Reads the pages of the declared lists. Thread safety: free functions.
+namespace daybook::app::internal {
+
+struct Total {
+  std::uint64_t rows = 0;
+  bool is_exact = false;  // otherwise, there may be more
+};
+
+// Receives a page's rows in order. They all pass through one message, which saves allocating each row's fields.
+class PageItems {
+ public:
+  virtual ~PageItems() = default;
+
+  // `row` is valid only during the call.
+  virtual void Add(const Message& row) = 0;
+  // Discards the rows so far, because the page starts again.
+  virtual void Clear() = 0;
+};
+
+struct Page {
+  std::size_t size = 0;
+  std::string next_cursor;          // "" = there is no more
+  std::optional<Total> total = {};  // of all pages, if the list declares it
+};
+
+// Adds the next rows that the caller may see and that meet the filters. A page may be shorter than its limit, also
+// empty, before the last one: each reads a bounded part of the model. Rows that the caller may not read do not affect a
+// page, unless it has to skip tens of thousands. kInvalidArgument BAD_PARAMETER; ROLE_REQUIRED; as
+// Pipeline::CheckModel.
+absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller, const PageRequest& request,
+                              PageItems& items, ExternalSnapshot external = nullptr);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_API_INTERNAL_LISTS_LIST_PAGES_H_

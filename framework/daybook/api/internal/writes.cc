@@ -1,0 +1,69 @@
+#include "daybook/api/internal/writes.h"
+
+#include <google/protobuf/descriptor.h>
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/reason.h"
+#include "daybook/codec/message_codec.h"
+
+namespace daybook::app::internal {
+
+namespace {
+
+absl::Status AmbiguousKey(const std::string& variable) {
+  return WithReason(absl::InvalidArgumentError(absl::StrCat(
+                        "Parameter ", variable, ": it must not contain a /, which separates the parts of a key.")),
+                    "BAD_PARAMETER");
+}
+
+// A create may be attempted with several keys, so each attempt gets a copy of the command.
+Pipeline::Submit SubmitCopies(const CommandPart& part, std::shared_ptr<const Message> command, StateGuard guard) {
+  return
+      [&part, command = std::move(command), guard = std::move(guard)](
+          Engine& engine, std::string_view id, runtime::CommandOptions&& options, runtime::OutcomeHandler&& decided) {
+        const std::unique_ptr<Message> copy(command->New());
+        copy->CopyFrom(*command);
+        part.execute(engine.commander(part.category), id, *copy, std::move(options), guard, std::move(decided));
+      };
+}
+
+}  // namespace
+
+void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&& request, WriteHandler done) {
+  absl::StatusOr<StateGuard> guard = pipeline.GuardOf(caller, request.part->category, *request.command, request.id);
+  if (!guard.ok()) return done(guard.status());
+  // The fingerprint covers the command, not its spelling, because a retry may use the other protocol.
+  std::string content;
+  codec::AppendDeterministically(*request.command, content);
+  const std::string resource = request.head.resource;
+  Write write =
+      pipeline.WriteOf(std::move(request.head), request.command->GetDescriptor()->full_name(), resource, content);
+  write.options.deadline = std::min(write.options.deadline, request.deadline);
+  write.options.rights = RightsOf(caller);
+  write.creates = request.id.empty();
+  write.id = std::move(request.id);
+  write.response_model = std::move(request.shown_by);
+  if (!request.ambiguous.empty()) {
+    write.options.admits = [](Revision now) { return now != Revision(); };
+    done = [variable = request.ambiguous, done = std::move(done)](absl::StatusOr<WriteResult> result) mutable {
+      if (ReasonOf(result.status()) == "REVISION_MISMATCH") return done(AmbiguousKey(variable));
+      done(std::move(result));
+    };
+  }
+  const CommandPart& part = *request.part;
+  const auto submit_once = [&](Engine& engine, std::string_view id, runtime::CommandOptions&& options,
+                               runtime::OutcomeHandler&& decided) {
+    part.execute(engine.commander(part.category), id, *request.command, std::move(options), *std::move(guard),
+                 std::move(decided));
+  };
+  Pipeline::Submit submit = std::ref(submit_once);
+  if (write.creates) submit = SubmitCopies(part, std::move(request.command), *std::move(guard));
+  pipeline.ExecuteWith(part.category, std::move(submit), std::move(write), std::move(done));
+}
+
+}  // namespace daybook::app::internal

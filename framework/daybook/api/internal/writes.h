@@ -1,0 +1,31 @@
+#ifndef DAYBOOK_API_INTERNAL_WRITES_H_
+#define DAYBOOK_API_INTERNAL_WRITES_H_
+
+#include <memory>
+#include <string>
+
+#include "absl/time/time.h"
+#include "daybook/app/caller.h"
+#include "daybook/app/internal/service_parts.h"
+#include "daybook/app/internal/write_head.h"
+#include "daybook/app/pipeline.h"
+
+namespace daybook::app::internal {
+
+// A request to a declared command route, over REST or gRPC.
+struct WriteRequest {
+  const CommandPart* part;
+  std::unique_ptr<Message> command;
+  WriteHead head;
+  std::string id = {};        // the aggregate's; "" = a new one
+  std::string shown_by = {};  // the read model that the answer is taken from; "" = none
+  absl::Time deadline = absl::InfiniteFuture();
+  std::string ambiguous = {};  // CommandRoute::AmbiguousVariable: the aggregate must exist already
+};
+
+// Fails like Pipeline::Execute, or with BAD_PARAMETER for a new aggregate with an ambiguous key.
+void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&& request, WriteHandler done);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_API_INTERNAL_WRITES_H_

@@ -1,0 +1,109 @@
+#include "daybook/app/engine.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/base/status.h"
+#include "daybook/engine/internal/command_gate.h"
+#include "daybook/engine/internal/engine_core.h"
+#include "daybook/engine/internal/log_backend.h"
+#include "daybook/engine/internal/upgrade/placement_guard.h"
+
+namespace daybook::app {
+
+using internal::AggregatePart;
+using internal::Commander;
+using internal::EngineCore;
+using internal::LogBackend;
+using internal::ServiceParts;
+
+namespace {
+
+absl::Status CheckAggregates(const std::vector<AggregatePart>& aggregates) {
+  for (const AggregatePart& one : aggregates) {
+    if (!one.mistake.ok()) return Annotate(one.mistake, absl::StrCat("aggregate ", one.category));
+    const auto same = [&](const AggregatePart& other) { return other.category == one.category; };
+    if (std::count_if(aggregates.begin(), aggregates.end(), same) > 1) {
+      return absl::InvalidArgumentError(absl::StrCat("the aggregate ", one.category, " was added twice"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Takes the shared log out of `options`, and sets their number of partitions.
+absl::StatusOr<std::unique_ptr<LogBackend>> ChooseBackend(EngineOptions& options) {
+  std::shared_ptr<SharedLog> shared = std::move(options.shared_log);
+  if (shared != nullptr) options.partitions = shared->partitions();
+  const std::size_t sources = options.external_events.sources.size();
+  if (sources == 0) return shared == nullptr ? internal::NewLocalLog() : internal::NewReplicatedLog(std::move(shared));
+  if (shared != nullptr && sources == options.partitions) return internal::NewRemoteLog(std::move(shared));
+  return absl::InvalidArgumentError("external_events needs a shared_log, and one source for each of its partitions");
+}
+
+}  // namespace
+
+Engine::Engine(std::unique_ptr<EngineCore> core) : core_(std::move(core)) {}
+
+absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, EngineOptions options) {
+  DAYBOOK_RETURN_IF_ERROR(CheckAggregates(parts.aggregates));
+  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<LogBackend> backend, ChooseBackend(options));
+  std::unique_ptr<Engine> engine(new Engine(std::make_unique<EngineCore>(std::move(backend))));
+  DAYBOOK_RETURN_IF_ERROR(engine->core_->Start(*engine, parts, options));
+  return engine;
+}
+
+Engine::~Engine() { Stop(absl::ZeroDuration()); }
+
+void Engine::Leave() { core_->backend().Leave(); }
+void Engine::Stop(absl::Duration grace) { core_->Stop(grace); }
+
+bool Engine::is_shared() const { return core_->backend().kind() != LogBackend::Kind::kLocal; }
+bool Engine::has_external_events() const { return core_->backend().kind() == LogBackend::Kind::kRemote; }
+bool Engine::has_whole_log() const {
+  return !has_external_events() && core_->backend().kind() != LogBackend::Kind::kPartial;
+}
+const DataDirectory& Engine::directory() const { return core_->backend().opened().directory; }
+store::KeyValue& Engine::read_models() { return *core_->backend().opened().read_models; }
+std::vector<store::OpenStore> Engine::stores() const { return core_->backend().opened().stores; }
+const absl::Status& Engine::conflict() const { return core_->backend().opened().conflict; }
+const std::string& Engine::cursor_secret() const { return core_->backend().opened().cursor_secret; }
+const std::vector<std::string>& Engine::disabled_processes() const {
+  return core_->backend().opened().disabled_processes;
+}
+absl::Status Engine::CommandsReadiness() const {
+  if (const auto& placement = core_->backend().opened().placement) DAYBOOK_RETURN_IF_ERROR(placement->refusal());
+  return core_->backend().Readiness();
+}
+internal::CommandGate* Engine::gate() const { return core_->backend().gate(); }
+bool Engine::may_fork() const { return gate() != nullptr && gate()->may_fork(); }
+LogPlaces Engine::LogEnds() const { return core_->backend().Ends(); }
+
+runtime::Partition& Engine::partition() { return core_->partition(); }
+const std::vector<runtime::Partition*>& Engine::partitions() const { return core_->partitions(); }
+History& Engine::history() { return core_->history(); }
+projection::ProjectionRunner& Engine::models() { return core_->models(); }
+process::ProcessRunner& Engine::processes() { return core_->processes(); }
+const process::ProcessRunner& Engine::processes() const { return core_->processes(); }
+const bus::CommandRouter& Engine::router() const { return core_->router(); }
+const internal::AccessRules& Engine::access() const { return core_->access(); }
+const std::vector<internal::AggregatePart>& Engine::aggregates() const { return core_->aggregates(); }
+void Engine::WithholdReads() { core_->WithholdReads(); }
+void Engine::ResumeReads() { core_->ResumeReads(); }
+std::atomic<std::uint64_t>& Engine::rewrites() { return core_->rewrites(); }
+absl::Status Engine::CheckPartitions() const { return core_->gates().CheckPartitions(); }
+absl::StatusOr<runtime::CommandOutcome> Engine::FindOutcome(PartitionId partition, CommandId id) {
+  return core_->FindOutcome(partition, id);
+}
+Commander& Engine::commander(std::string_view category) { return core_->commander(category); }
+std::vector<std::string> Engine::categories() const { return core_->categories(); }
+void Engine::HideErased(internal::ErasedData& erased) { core_->HideErased(erased); }
+store::EventStore& Engine::store() { return core_->store(); }
+store::EventStore& Engine::log(PartitionId partition) { return core_->log(partition); }
+absl::StatusOr<bool> Engine::HidesValuesOf(const StreamId& stream) const { return core_->HidesValuesOf(stream); }
+std::shared_ptr<const internal::Withheld> Engine::withheld() const { return core_->withheld(); }
+absl::Status Engine::CheckReads() const { return core_->CheckReads(); }
+absl::Status Engine::CheckStream(const StreamId& stream) const { return core_->CheckStream(stream); }
+absl::Status Engine::CheckModel(std::string_view name) { return core_->CheckModel(*this, name); }
+
+}  // namespace daybook::app

@@ -1,7 +1,6 @@
 #ifndef DAYBOOK_APP_ENGINE_H_
 #define DAYBOOK_APP_ENGINE_H_
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -14,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/app/internal/data_directory.h"
-#include "daybook/app/internal/erased_data.h"
+#include "daybook/app/internal/engine_hooks.h"
 #include "daybook/app/internal/history.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/app/internal/shared_log.h"
@@ -35,8 +34,6 @@
 namespace daybook::app {
 
 namespace internal {
-class AccessRules;
-class CommandGate;
 class EngineCore;
 }  // namespace internal
 
@@ -85,21 +82,9 @@ struct EngineOptions {
   // these would exceed 900,000 bytes. topics::Kafka sets both.
   std::vector<std::string> published_events = {};
   std::vector<std::string> published_states = {};
-
-  // The remaining fields are internal to the framework.
-  const internal::ServiceParts* parts = nullptr;  // set by App::Start, for the extensions
-  bool is_gated = false;  // execute no commands until Engine::gate() opens; ignored if the log is shared
-  bool log_only = false;  // neither create nor open the read models in data_dir
-  // Called with the first log before anything is written. An error prevents the start. May be empty.
-  std::function<absl::Status(const DataDirectory&, store::EventStore&)> check_log = {};
-  // Called before a shared log is opened. May be empty.
-  std::function<void(SharedLog&)> prepare_shared_log = {};
-  // Called before the read models and the process managers start. An error prevents the start. May be empty.
-  std::function<absl::Status(Engine&)> prepare_erasure = {};
-  // They add the read models of App::ProjectTo to Engine::models(). An error prevents the start.
-  std::vector<std::function<absl::Status(Engine&)>> add_external_models = {};
   // Memory for recently read blocks of the read models.
   std::size_t read_model_cache_bytes_max = std::size_t{64} << 20;
+  internal::EngineHooks hooks = {};  // internal to the framework
 };
 
 // A service's log, aggregates, read models and process managers, without any server. App::Open creates it.
@@ -172,46 +157,17 @@ class Engine {
   // catches up after a start, READ_MODEL_STOPPED once it has stopped and lacks changes, PARTITION_UNAVAILABLE or
   // ERASURES_MISSING.
   absl::Status CheckModel(std::string_view name);
-
-  // Internal to this module: App::Open calls it.
-  static absl::StatusOr<std::unique_ptr<Engine>> Open(const internal::ServiceParts& parts, EngineOptions options);
-  // Internal to this module. Precondition (checked): the service has such an aggregate.
-  internal::Commander& commander(std::string_view category);
-  // Internal to this module: returns the categories of all aggregates.
-  std::vector<std::string> categories() const;
-  // Internal to this module: returns the secret of list cursors, or "" if the log has it.
-  const std::string& cursor_secret() const;
-  // Internal to this module: returns the owner and role rules of the aggregates.
-  const internal::AccessRules& access() const;
-  // Internal to the framework: returns the aggregates that were added.
-  const std::vector<internal::AggregatePart>& aggregates() const;
-  // Internal to the framework: returns the process managers that have run on this log, but are disabled now.
-  const std::vector<std::string>& disabled_processes() const;
-  // Internal to the framework: returns whether this is a query service.
-  bool has_external_events() const;
-  // Internal to the framework: makes all reads respect `erased`, which outlives the engine. Call it at most once.
-  void HideErased(internal::ErasedData& erased);
-  // Internal to the framework: returns whether store() may omit values of this stream.
-  absl::StatusOr<bool> HidesValuesOf(const StreamId& stream) const;
-  // Internal to the framework: between these calls, a restore has undone erasures, and withheld() applies.
-  void WithholdReads();
-  void ResumeReads();
-  // Internal to the framework: null if nothing is withheld. Ask before you read.
-  std::shared_ptr<const internal::Withheld> withheld() const;
-  // Internal to the framework: counts the changes to past events in store(). Caches of past states are keyed by it.
-  std::atomic<std::uint64_t>& rewrites();
   // Call it before you serve data that does not come from store(), a checked read model or Executor::Load.
   // kUnavailable (reason ERASURES_MISSING): a restore has undone an erasure.
   absl::Status CheckReads() const;
   // Like CheckReads, for data that comes from one stream.
   absl::Status CheckStream(const StreamId& stream) const;
-  // Internal to the framework: null without EngineOptions::is_gated, if the log is shared, and after a conflict().
-  internal::CommandGate* gate() const;
 
  private:
   friend class internal::EngineCore;
 
   explicit Engine(std::unique_ptr<internal::EngineCore> core);
+  internal::Commander& commander(std::string_view category);
 
   const std::unique_ptr<internal::EngineCore> core_;
 };

@@ -148,7 +148,7 @@ class Pipeline {
   // before this returns.
   using Submit = std::function<void(Engine&, std::string_view id, runtime::CommandOptions, runtime::OutcomeHandler)>;
   void ExecuteWith(std::string_view category, Submit submit, Write write, WriteHandler done) const;
-  // Internal to this module: like CheckModel, for a caller that checks Engine::withheld() itself.
+  // Internal to this module: like CheckModel, for a caller that checks EngineCore::withheld() itself.
   absl::Status CheckCaughtUp(std::string_view model) const;
   // Internal to this module: applies the declared access rules to a command.
   absl::StatusOr<internal::StateGuard> GuardOf(const Caller& caller, std::string_view category,

@@ -36,8 +36,9 @@ Sweeper& StartSweeper(absl::Duration interval, Sweeper::Sweep sweep, TrackedLog*
 // Makes the engine hide erased values. Returns null in a query service.
 absl::StatusOr<TrackedLog*> HideErased(const SweepOptions& options, app::Engine& engine, TrackedLog::Parts parts,
                                        app::Host& host) {
-  if (engine.has_external_events()) {
-    engine.HideErased(host.Keep(NewStreamSearch(parts.aggregates, app::internal::EngineCore::Of(engine).raw_log())));
+  if (app::internal::EngineCore::Of(engine).has_external_events()) {
+    app::internal::EngineCore::Of(engine).HideErased(
+        host.Keep(NewStreamSearch(parts.aggregates, app::internal::EngineCore::Of(engine).raw_log())));
     return nullptr;
   }
   if (!engine.has_whole_log()) {
@@ -94,15 +95,16 @@ class SweepExtension final : public app::Extension, public app::internal::Erasur
       return absl::InvalidArgumentError("the sweep interval must be positive");
     }
     log_ = nullptr;
-    const auto* const declared = options.parts;
+    const auto* const declared = options.hooks.parts;
     is_needed_ =
         declared == nullptr || !options_.register_file.empty() || app::internal::HasPersonalData(declared->aggregates);
     if (!is_needed_) return absl::OkStatus();
     const auto* const models = declared == nullptr ? nullptr : &declared->models;
     // The host gets these parts before the engine, so they outlive it.
-    options.prepare_erasure = [this, &host, declared, models](app::Engine& engine) -> absl::Status {
-      const TrackedLog::Parts parts = {declared == nullptr ? engine.aggregates() : declared->aggregates, models,
-                                       engine.partition().options().outcome_retention, nullptr};
+    options.hooks.prepare_erasure = [this, &host, declared, models](app::Engine& engine) -> absl::Status {
+      const TrackedLog::Parts parts = {
+          declared == nullptr ? app::internal::EngineCore::Of(engine).aggregates() : declared->aggregates, models,
+          engine.partition().options().outcome_retention, nullptr};
       DAYBOOK_ASSIGN_OR_RETURN(log_, HideErased(options_, engine, parts, host));
       return absl::OkStatus();
     };
@@ -111,7 +113,8 @@ class SweepExtension final : public app::Extension, public app::internal::Erasur
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
     if (log_ != nullptr) return StartTracking(*log_, engine, host);
-    if (!is_needed_ || !engine.has_external_events() || engine.stores().empty()) return absl::OkStatus();
+    if (!is_needed_ || !app::internal::EngineCore::Of(engine).has_external_events() || engine.stores().empty())
+      return absl::OkStatus();
     if (!options_.register_file.empty()) {
       Log(LogLevel::kWarning, "--erasure_register has no effect, because a query service has no log");
     }

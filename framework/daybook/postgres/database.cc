@@ -186,13 +186,14 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
     if (!options) return absl::OkStatus();
     DAYBOOK_RETURN_IF_ERROR(CheckOptions(*options));
     DAYBOOK_RETURN_IF_ERROR(CheckNames(service_, definitions_));
-    configured_parts_ = engine_options.parts;
+    configured_parts_ = engine_options.hooks.parts;
     for (const Definition& definition : definitions_) {
       DAYBOOK_RETURN_IF_ERROR(internal::CheckSharedQueries(*configured_parts_, definition.name));
     }
-    engine_options.add_external_models.emplace_back([this, options, parts = engine_options.parts](app::Engine& engine) {
-      return AddModels(*options, *parts, engine);
-    });
+    engine_options.hooks.add_external_models.emplace_back(
+        [this, options, parts = engine_options.hooks.parts](app::Engine& engine) {
+          return AddModels(*options, *parts, engine);
+        });
     return absl::OkStatus();
   }
 

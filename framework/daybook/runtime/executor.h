@@ -105,7 +105,7 @@ class Executor {
   };
   absl::StatusOr<Loaded> Load(std::string_view key) {
     const StreamId stream(A::kCategory, key);
-    if (const PartitionOptions::StreamCheck& check = partition_.options().check_load) {
+    if (const internal::PartitionChecks::StreamCheck& check = partition_.options().checks.load) {
       if (absl::Status allowed = check(stream); !allowed.ok()) return allowed;
     }
     absl::StatusOr<internal::LoadedState> loaded = internal::LoadState(partition_.store(), ops_, stream);

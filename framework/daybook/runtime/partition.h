@@ -27,6 +27,17 @@ namespace internal {
 class AggregateOps;
 class Request;
 struct AggregateUse;
+
+// How an engine refuses erased streams, and applies its access rules. None of them blocks, and each may be empty.
+struct PartitionChecks {
+  using StreamCheck = std::function<absl::Status(const StreamId&)>;
+
+  StreamCheck load = {};    // for Executor::Load
+  StreamCheck create = {};  // before a command that expects no stream
+  StreamCheck values = {};  // fails if a decision must not see the personal values in this stream's events
+  // For Context::Read and Context::Try.
+  std::function<absl::Status(const CallerRights&, const AggregateUse&)> rights = {};
+};
 }  // namespace internal
 
 struct PartitionOptions {
@@ -51,14 +62,7 @@ struct PartitionOptions {
   std::string spill_directory = {};
   std::uint64_t spill_bytes_max = std::uint64_t{1}
                                   << 30;  // on disk, plus 1/32 of it in memory; 0 = as without directory
-
-  // Internal to the framework: they refuse erased streams, do not block, and may be empty.
-  using StreamCheck = std::function<absl::Status(const StreamId&)>;
-  StreamCheck check_load = {};    // asked by Executor::Load
-  StreamCheck check_create = {};  // asked before a command that expects no stream
-  StreamCheck check_values = {};  // fails if a decision must not see the personal values in this stream's events
-  // Internal to the framework: applies the access rules to Context::Read and Context::Try. It may be empty.
-  std::function<absl::Status(const CallerRights&, const internal::AggregateUse&)> check_rights = {};
+  internal::PartitionChecks checks = {};  // internal to the framework
 };
 
 // Figures since the start; for metrics.

@@ -6,6 +6,7 @@
 #include "daybook/app/local_only.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/peer_channel.h"
 #include "daybook/http/internal/query.h"
 #include "daybook/subscriptions/internal/filter.h"
@@ -68,7 +69,7 @@ class ListenerExtension final : public app::Extension {
       host.health().AddNote(note, [] { return "turned off by --listen"; });
       return absl::OkStatus();
     }
-    if (engine.has_external_events())
+    if (app::internal::EngineCore::Of(engine).has_external_events())
       return absl::FailedPreconditionError("it needs the log. Run it in the command service");
     Listener& listener = host.Keep(std::make_unique<Listener>(part_, std::move(connector), engine, host.metrics()));
     host.pages().Add(

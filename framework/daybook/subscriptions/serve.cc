@@ -8,6 +8,7 @@
 #include "daybook/app/engine.h"
 #include "daybook/app/internal/access/exposures.h"
 #include "daybook/base/reason.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/subscriptions/internal/grpc_events.h"
 #include "daybook/subscriptions/internal/http_events.h"
 #include "daybook/subscriptions/internal/hub.h"
@@ -54,7 +55,7 @@ class ServeExtension final : public app::Extension, public app::internal::Serves
   }
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
-    if (!IsEnabled() || engine.has_external_events()) return absl::OkStatus();
+    if (!IsEnabled() || app::internal::EngineCore::Of(engine).has_external_events()) return absl::OkStatus();
     if (!engine.conflict().ok()) {
       hub_ = LogInConflict();
       return absl::OkStatus();

@@ -28,6 +28,7 @@
 #include "daybook/cluster/internal/instance_copy.h"
 #include "daybook/cluster/internal/journal_checks.h"
 #include "daybook/cluster/internal/replica_source.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/host/internal/store_repair.h"
 #include "daybook/kafka/internal/kafka_bus.h"
 #include "daybook/observe/internal/lag_watch.h"
@@ -249,9 +250,9 @@ class ClusterExtension final : public app::Extension,
     internal::JournalRequest request = RequestFor(options.data_dir);
     request.needs_init = std::exchange(options.needs_init, false);  // the journal refills a replica
     DAYBOOK_ASSIGN_OR_RETURN(const internal::JournalPlan plan, internal::PlanJournal(request, *bus));
-    if (!plan.creates_topic && options.parts != nullptr) {
-      DAYBOOK_RETURN_IF_ERROR(internal::CheckNewInstance({options.parts->aggregates, options.accept_schema_changes},
-                                                         options.data_dir, *bus, options_.journal));
+    if (!plan.creates_topic && options.hooks.parts != nullptr) {
+      DAYBOOK_RETURN_IF_ERROR(internal::CheckNewInstance(
+          {options.hooks.parts->aggregates, options.accept_schema_changes}, options.data_dir, *bus, options_.journal));
     }
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *bus));
     const std::size_t partitions = plan.partitions;
@@ -262,7 +263,7 @@ class ClusterExtension final : public app::Extension,
       options_.share_file = options.data_dir + "/cluster-share";
     }
     DAYBOOK_RETURN_IF_ERROR(internal::AdoptReplacements(replicas_, options_));
-    if (options.parts != nullptr) AddExternalModels(*options.parts, options_);
+    if (options.hooks.parts != nullptr) AddExternalModels(*options.hooks.parts, options_);
     const bool has_all = options_.copies == 0;
     if (has_all) {
       options_.make_folder = [folders = folders_] { return folders->Make(); };
@@ -308,7 +309,7 @@ class ClusterExtension final : public app::Extension,
     host.AtStop([&watch] { watch.Stop(); });
     host.Keep(std::make_unique<internal::SchemaPublisher>(
         *bus_, internal::SchemasTopicOf({options_.journal}),
-        app::internal::SchemaHistoryOf(engine.aggregates(), engine.directory().path),
+        app::internal::SchemaHistoryOf(app::internal::EngineCore::Of(engine).aggregates(), engine.directory().path),
         internal::SchemaPublisher::IfMissing::kCreate));
     const ClusterLook look = [&watch] { return watch.Look(); };
     host.metrics().AddCallback("cluster_replica_replaced_timestamp_seconds",

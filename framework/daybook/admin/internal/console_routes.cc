@@ -19,6 +19,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/console/internal/page.h"
 #include "daybook/console/internal/source.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/startup/model_rebuilds.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 
@@ -35,10 +36,10 @@ constexpr std::size_t kConsoleQueueMax = 64;
 
 // Unlike a snapshot, the filtered events have no erased values.
 absl::StatusOr<std::unique_ptr<Message>> ShownState(const ServiceParts& parts, Engine& engine, const StreamId& stream) {
-  DAYBOOK_ASSIGN_OR_RETURN(const bool is_filtered, engine.HidesValuesOf(stream));
+  DAYBOOK_ASSIGN_OR_RETURN(const bool is_filtered, EngineCore::Of(engine).HidesValuesOf(stream));
   const auto aggregate = std::ranges::find(parts.aggregates, stream.category(), &AggregatePart::category);
   if (!is_filtered || aggregate == parts.aggregates.end())
-    return engine.commander(stream.category()).Load(stream.key());
+    return EngineCore::Of(engine).commander(stream.category()).Load(stream.key());
   std::unique_ptr<Message> state(aggregate->fold.empty->New());
   for (const auto events = engine.store().ReadStream(stream, Revision(1), store::Direction::kForwards);;) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, events->Next());
@@ -49,8 +50,8 @@ absl::StatusOr<std::unique_ptr<Message>> ShownState(const ServiceParts& parts, E
 
 // A partner can still know the values after a sweep, so a saga's own record of its erasures counts too.
 bool IsErasedProcess(Engine& engine, const StreamId& instance) {
-  if (engine.HidesValuesOf(instance).value_or(true)) return true;
-  const auto state = engine.commander(instance.category()).Load(instance.key());
+  if (EngineCore::Of(engine).HidesValuesOf(instance).value_or(true)) return true;
+  const auto state = EngineCore::Of(engine).commander(instance.category()).Load(instance.key());
   return !state.ok() || dynamic_cast<const v1::ProcessState&>(**state).erasures_size() > 0;
 }
 
@@ -73,11 +74,11 @@ void HideErasedValues(const ServiceParts& parts, Engine& engine, Source& source)
 
 Source SourceOf(const ServiceParts& parts, Engine& engine) {
   Source source;
-  for (std::uint32_t i = 0; i < engine.partitions().size() && !engine.has_external_events(); ++i) {
+  for (std::uint32_t i = 0; i < engine.partitions().size() && !EngineCore::Of(engine).has_external_events(); ++i) {
     source.logs[PartitionId(i)] =
         console::internal::PartitionLog::Of(engine.log(PartitionId(i)), &store::EventStore::DurableWatermark);
   }
-  source.is_partial = engine.has_external_events();
+  source.is_partial = EngineCore::Of(engine).has_external_events();
   source.program = SchemaVersionOf(parts.aggregates);
   source.decode = &DecodedMessage;
   source.upcast = [&parts](const store::EventView& event) {
@@ -113,7 +114,7 @@ class ConsoleRoutes {
   void AddTo(Host& host) {
     http::Router& router = host.pages();
     AddUnlessTaken(router, http::Method::kGet, "/console/map", Queued([this](const http::Query&) { return Map(); }));
-    if (engine_.has_external_events()) return;
+    if (EngineCore::Of(engine_).has_external_events()) return;
     const auto add = [&](std::string_view path, auto read) {
       const auto read_source = [this, read](const http::Query& query) -> absl::StatusOr<json::object> {
         DAYBOOK_RETURN_IF_ERROR(engine_.CheckPartitions());
@@ -179,7 +180,7 @@ class ConsoleRoutes {
   // Unlike /state, it starts from the snapshot.
   absl::StatusOr<json::object> LatestState(const http::Query& query) {
     const StreamId stream = StreamId::Parse(query.Last("stream").value_or("")).value_or(StreamId());
-    if (!stream.IsValid() || std::ranges::count(engine_.categories(), stream.category()) == 0) {
+    if (!stream.IsValid() || std::ranges::count(EngineCore::Of(engine_).categories(), stream.category()) == 0) {
       return absl::InvalidArgumentError("Name a stream of this service, as in payee/7.");
     }
     DAYBOOK_ASSIGN_OR_RETURN(const auto state, ShownState(parts_, engine_, stream));

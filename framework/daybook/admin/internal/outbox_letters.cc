@@ -18,6 +18,7 @@
 #include "daybook/bus/internal/command_record.h"
 #include "daybook/bus/internal/dead_letter_box.h"
 #include "daybook/bus/internal/dead_letter_mark.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/process/internal/pending_work.h"
 
 namespace daybook::app::internal {
@@ -58,7 +59,8 @@ class OutboxLetterBox final : public bus::DeadLetterBox {
     DAYBOOK_ASSIGN_OR_RETURN(const Rows rows, CurrentRows());
     const auto row = rows.find(std::string(id));
     if (row == rows.end()) return bus::NoSuchLetter(id);
-    DAYBOOK_ASSIGN_OR_RETURN(const auto state, engine_.commander(category_).Load(row->second.process_key()));
+    DAYBOOK_ASSIGN_OR_RETURN(const auto state,
+                             EngineCore::Of(engine_).commander(category_).Load(row->second.process_key()));
     for (const v1::OutboxLetter& letter : dynamic_cast<const v1::ProcessState&>(*state).letters()) {
       if (OutboxLetterId(letter) != id) continue;
       bus::DeadLetterContent content;
@@ -142,7 +144,7 @@ class OutboxLetterBox final : public bus::DeadLetterBox {
 }  // namespace
 
 void AddOutboxLetters(Engine& engine, Host& host) {
-  for (const AggregatePart& part : engine.aggregates()) {
+  for (const AggregatePart& part : EngineCore::Of(engine).aggregates()) {
     if (part.fold.instance_state != &v1::OutboxState::default_instance()) continue;
     if (std::ranges::count(engine.processes().Names(), part.category) == 0) continue;
     host.AddDeadLetters(host.Keep(std::make_unique<OutboxLetterBox>(engine, part.category)));

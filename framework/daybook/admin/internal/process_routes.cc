@@ -367,7 +367,8 @@ class ProcessRoutes {
         return command.stream().starts_with(one.category + "/") &&
                std::ranges::count(one.command_types, command.type()) > 0;
       };
-      if (command.type() != verdict.step() || std::ranges::any_of(engine_.aggregates(), accepts)) continue;
+      if (command.type() != verdict.step() || std::ranges::any_of(EngineCore::Of(engine_).aggregates(), accepts))
+        continue;
       v1::ProcessAnswer& answer = answers.emplace_back();
       answer.set_command_id(command.id());
       answer.set_wall_us(verdict.wall_us());
@@ -421,7 +422,7 @@ class ProcessRoutes {
 
 void AddRunningProcesses(Engine& engine, console::internal::Source& source) {
   source.load_process = [&engine](const StreamId& stream) -> absl::StatusOr<v1::ProcessState> {
-    DAYBOOK_ASSIGN_OR_RETURN(const auto state, engine.commander(stream.category()).Load(stream.key()));
+    DAYBOOK_ASSIGN_OR_RETURN(const auto state, EngineCore::Of(engine).commander(stream.category()).Load(stream.key()));
     return dynamic_cast<const v1::ProcessState&>(*state);
   };
   source.failures = [&engine](std::string_view category, std::string_view first_key, std::size_t instances_max) {

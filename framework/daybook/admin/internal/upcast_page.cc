@@ -18,6 +18,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/http/internal/query.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 
@@ -68,7 +69,8 @@ absl::StatusOr<http::Response> UpcastPage(Engine& engine, const http::Request& r
     return absl::InvalidArgumentError("Give a partition and a position, as in ?partition=0&from=1.");
   }
   absl::StatusOr<std::string> body =
-      NextUpcasts(engine.aggregates(), engine.log(PartitionId(static_cast<std::uint32_t>(partition))), Position(from));
+      NextUpcasts(EngineCore::Of(engine).aggregates(), engine.log(PartitionId(static_cast<std::uint32_t>(partition))),
+                  Position(from));
   if (!body.ok()) return ForOperators(body.status());
   return http::Response(http::StatusCode::kOk, http::kJson, *std::move(body));
 }

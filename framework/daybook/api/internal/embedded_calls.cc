@@ -14,6 +14,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/engine/internal/engine_core.h"
 
 namespace daybook {
 namespace app::internal {
@@ -30,7 +31,7 @@ Result AwaitCallback(Start start) {
 
 absl::Status CheckHasCommand(const Api& api, const CommandPart& part) {
   const std::string type(part.type->GetTypeName());
-  for (const AggregatePart& one : api.engine.aggregates()) {
+  for (const AggregatePart& one : EngineCore::Of(api.engine).aggregates()) {
     if (one.category == part.category && std::ranges::count(one.command_types, type) > 0) return absl::OkStatus();
   }
   return absl::InvalidArgumentError(absl::StrCat("the app ", api.service, " has no aggregate ", part.category, " for ",

@@ -25,6 +25,7 @@
 #include "daybook/app/message_json.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 
 namespace daybook::app::internal {
 
@@ -223,7 +224,7 @@ bool SendsCommand(const Api& api, const pb::MethodDescriptor& method) {
   for (const char* const verb : {"Get", "List", "Read", "Find", "Search"}) {
     if (name.starts_with(verb)) return false;
   }
-  return std::ranges::any_of(api.engine.aggregates(), [&](const AggregatePart& one) {
+  return std::ranges::any_of(EngineCore::Of(api.engine).aggregates(), [&](const AggregatePart& one) {
     return std::ranges::count(one.commands, method.input_type(), &Message::GetDescriptor) > 0;
   });
 }

@@ -16,6 +16,7 @@
 #include "daybook/api/internal/lists/list_criteria.h"
 #include "daybook/api/internal/reads.h"
 #include "daybook/app/internal/access/access_rules.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/http/types.h"
 
 namespace daybook::app::internal {
@@ -328,7 +329,8 @@ json::object DescribeQuery(const QueryRoute& route, Schemas& schemas) {
 json::object DescribeHistory(const HistoryRoute& route, const Engine& engine, Schemas& schemas) {
   json::array names;
   json::array events;
-  const auto aggregate = std::ranges::find(engine.aggregates(), route.part->category, &AggregatePart::category);
+  const auto aggregate =
+      std::ranges::find(EngineCore::Of(engine).aggregates(), route.part->category, &AggregatePart::category);
   for (const EventPart& event : aggregate->events) {
     names.emplace_back(event.type->GetTypeName());
     events.push_back(schemas.RefTo(*event.type->GetDescriptor()));
@@ -472,8 +474,9 @@ absl::StatusOr<std::string> DescribeApi(const Api& api, const std::string& about
   }
   for (const CommandRoute& route : api.commands) {
     const std::string method = absl::AsciiStrToLower(std::string(http::MethodName(route.part->method)));
-    at(route.part->path)[method] = WithRequirements(
-        DescribeCommand(route, schemas), api.engine.access().RequirementsOf(route.part->category, *route.part->type));
+    at(route.part->path)[method] =
+        WithRequirements(DescribeCommand(route, schemas),
+                         EngineCore::Of(api.engine).access().RequirementsOf(route.part->category, *route.part->type));
   }
   for (const auto& route : api.views) {
     at(route->part->path)["get"] = WithRequirements(DescribeView(*route, schemas), route->required);

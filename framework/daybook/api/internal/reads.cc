@@ -88,7 +88,7 @@ std::string TagOfRow(Engine& engine, const ViewPart& view, std::string_view key,
                      std::string_view model) {
   std::vector<StreamId> streams;
   if (engine.history().timeline() != 0 && ShowsOneAggregate(view)) {
-    for (const std::string& category : engine.categories()) streams.emplace_back(category, key);
+    for (const std::string& category : EngineCore::Of(engine).categories()) streams.emplace_back(category, key);
   }
   return engine.history().TagOf(streams, revision, model);
 }
@@ -102,7 +102,8 @@ bool IsRevisionOf(Engine& engine, const StreamId& stream, const Message& row) {
 // Returns true unless neither the stream's stored row nor its current state is admitted.
 bool MayShowStream(Engine& engine, const std::string& model, const StreamId& stream, ExternalSnapshot external,
                    absl::FunctionRef<bool(const Message&)> admits) {
-  const absl::StatusOr<std::unique_ptr<Message>> state = engine.commander(stream.category()).Load(stream.key());
+  const absl::StatusOr<std::unique_ptr<Message>> state =
+      EngineCore::Of(engine).commander(stream.category()).Load(stream.key());
   if (!state.ok()) return true;
   Message& row = **state;
   const FieldDescriptor* const id = OwnerFieldOf(*row.GetDescriptor(), std::string(kKeyField));
@@ -120,7 +121,8 @@ bool MayLackChanges(Engine& engine, const std::string& model, ExternalSnapshot e
   constexpr std::size_t kLoadedStreamsMax = 16;
   const ModelGates& gates = EngineCore::Of(engine).gates();
   // Without the whole log, a load would wait for another process.
-  if (!engine.has_whole_log() || engine.has_external_events() || (external == nullptr && !gates.HasStates(model)))
+  if (!engine.has_whole_log() || EngineCore::Of(engine).has_external_events() ||
+      (external == nullptr && !gates.HasStates(model)))
     return true;
   const auto keys = projection::internal::ParkedStreamKeys(engine.models(), model, kLoadedStreamsMax);
   return !keys || std::ranges::any_of(*keys, [&](const std::string& key) {

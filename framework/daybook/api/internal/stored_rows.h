@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/api/internal/reads.h"
 #include "daybook/app/engine.h"
+#include "daybook/engine/internal/engine_core.h"
 
 // Interprets the stored rows of views, lists and queries. Thread safety: free functions, and a const class.
 namespace daybook::app::internal {
@@ -28,7 +29,7 @@ bool IsOfOtherPath(const ViewPart& view, const RowKey& wanted, std::string_view 
 // The rows of a view that a restore has made unfit to serve.
 class WithheldRows {
  public:
-  WithheldRows(Engine& engine, const ViewPart& view) : withheld_(engine.withheld()) {
+  WithheldRows(Engine& engine, const ViewPart& view) : withheld_(EngineCore::Of(engine).withheld()) {
     if (withheld_ == nullptr) return;
     const std::string served = engine.models().ServedVersion(view.model);
     has_all_ = withheld_->models.contains(served);

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/engine/internal/engine_core.h"
 
 namespace daybook::app::internal {
 
@@ -28,7 +29,8 @@ Pipeline::Submit SubmitCopies(const CommandPart& part, std::shared_ptr<const Mes
           Engine& engine, std::string_view id, runtime::CommandOptions&& options, runtime::OutcomeHandler&& decided) {
         const std::unique_ptr<Message> copy(command->New());
         copy->CopyFrom(*command);
-        part.execute(engine.commander(part.category), id, *copy, std::move(options), guard, std::move(decided));
+        part.execute(EngineCore::Of(engine).commander(part.category), id, *copy, std::move(options), guard,
+                     std::move(decided));
       };
 }
 
@@ -58,8 +60,8 @@ void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&&
   const CommandPart& part = *request.part;
   const auto submit_once = [&](Engine& engine, std::string_view id, runtime::CommandOptions&& options,
                                runtime::OutcomeHandler&& decided) {
-    part.execute(engine.commander(part.category), id, *request.command, std::move(options), *std::move(guard),
-                 std::move(decided));
+    part.execute(EngineCore::Of(engine).commander(part.category), id, *request.command, std::move(options),
+                 *std::move(guard), std::move(decided));
   };
   Pipeline::Submit submit = std::ref(submit_once);
   if (write.creates) submit = SubmitCopies(part, std::move(request.command), *std::move(guard));

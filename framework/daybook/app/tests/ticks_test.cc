@@ -18,6 +18,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/core/projection.h"
 #include "daybook/engine/internal/command_gate.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/host/internal/verify.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/eventually.h"
@@ -143,7 +144,7 @@ class TicksTest : public ::testing::Test {
     explicit Probe(TicksTest& test) : test(test) {}
     absl::Status Configure(app::EngineOptions& options, app::Host&) override {
       options.clock = &test.clock_;
-      options.is_gated = test.is_gated_;
+      options.hooks.is_gated = test.is_gated_;
       return absl::OkStatus();
     }
     absl::Status Start(app::Engine& engine, app::Host&) override {
@@ -280,7 +281,7 @@ TEST_F(TicksTest, TicksWaitVisiblyForTheCommandGate) {
   EXPECT_TRUE(AdminShows("/metrics", "schedule_lag_seconds{schedule=\"a\"} 3720"));
   EXPECT_TRUE(AdminShows("/readyz?verbose", "overdue: " + std::string(engine_->CommandsReadiness().message())));
   EXPECT_EQ(engine_->store().DurableWatermark(), daybook::Position());
-  engine_->gate()->OnCompared(absl::OkStatus());
+  daybook::app::internal::EngineCore::Of(*engine_).gate()->OnCompared(absl::OkStatus());
   EXPECT_THAT(AwaitTicks("a", 2), ElementsAre("01:00", "02:00"));
 }
 

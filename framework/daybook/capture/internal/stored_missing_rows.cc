@@ -12,6 +12,7 @@
 #include "daybook/base/status.h"
 #include "daybook/capture/internal/executor_sink.h"
 #include "daybook/capture/internal/instance_gateway.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 
 namespace daybook::capture {
@@ -60,7 +61,7 @@ absl::Status HandleStoredMissingRows(const App& app, const Database& database, c
                                             SettingName("instance"), ", which the service has too"));
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<app::Engine> engine,
-                           app::Engine::Open(app.parts(), {.data_dir = data_dir}));
+                           app::internal::EngineCore::Open(app.parts(), {.data_dir = data_dir}));
   DAYBOOK_RETURN_IF_ERROR(engine->conflict());
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> kept, store::OpenRocksKeyValue(rows));
   ExecutorSink sink(engine->router(), database.actor());

@@ -45,7 +45,7 @@ absl::StatusOr<std::unique_ptr<LogBackend>> ChooseBackend(EngineOptions& options
 
 Engine::Engine(std::unique_ptr<EngineCore> core) : core_(std::move(core)) {}
 
-absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const ServiceParts& parts, EngineOptions options) {
+absl::StatusOr<std::unique_ptr<Engine>> EngineCore::Open(const ServiceParts& parts, EngineOptions options) {
   DAYBOOK_RETURN_IF_ERROR(CheckAggregates(parts.aggregates));
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<LogBackend> backend, ChooseBackend(options));
   std::unique_ptr<Engine> engine(new Engine(std::make_unique<EngineCore>(std::move(backend))));
@@ -59,24 +59,18 @@ void Engine::Leave() { core_->backend().Leave(); }
 void Engine::Stop(absl::Duration grace) { core_->Stop(grace); }
 
 bool Engine::is_shared() const { return core_->backend().kind() != LogBackend::Kind::kLocal; }
-bool Engine::has_external_events() const { return core_->backend().kind() == LogBackend::Kind::kRemote; }
 bool Engine::has_whole_log() const {
-  return !has_external_events() && core_->backend().kind() != LogBackend::Kind::kPartial;
+  return !core_->has_external_events() && core_->backend().kind() != LogBackend::Kind::kPartial;
 }
 const DataDirectory& Engine::directory() const { return core_->backend().opened().directory; }
 store::KeyValue& Engine::read_models() { return *core_->backend().opened().read_models; }
 std::vector<store::OpenStore> Engine::stores() const { return core_->backend().opened().stores; }
 const absl::Status& Engine::conflict() const { return core_->backend().opened().conflict; }
-const std::string& Engine::cursor_secret() const { return core_->backend().opened().cursor_secret; }
-const std::vector<std::string>& Engine::disabled_processes() const {
-  return core_->backend().opened().disabled_processes;
-}
 absl::Status Engine::CommandsReadiness() const {
   if (const auto& placement = core_->backend().opened().placement) DAYBOOK_RETURN_IF_ERROR(placement->refusal());
   return core_->backend().Readiness();
 }
-internal::CommandGate* Engine::gate() const { return core_->backend().gate(); }
-bool Engine::may_fork() const { return gate() != nullptr && gate()->may_fork(); }
+bool Engine::may_fork() const { return core_->gate() != nullptr && core_->gate()->may_fork(); }
 LogPlaces Engine::LogEnds() const { return core_->backend().Ends(); }
 
 runtime::Partition& Engine::partition() { return core_->partition(); }
@@ -86,22 +80,13 @@ projection::ProjectionRunner& Engine::models() { return core_->models(); }
 process::ProcessRunner& Engine::processes() { return core_->processes(); }
 const process::ProcessRunner& Engine::processes() const { return core_->processes(); }
 const bus::CommandRouter& Engine::router() const { return core_->router(); }
-const internal::AccessRules& Engine::access() const { return core_->access(); }
-const std::vector<internal::AggregatePart>& Engine::aggregates() const { return core_->aggregates(); }
-void Engine::WithholdReads() { core_->WithholdReads(); }
-void Engine::ResumeReads() { core_->ResumeReads(); }
-std::atomic<std::uint64_t>& Engine::rewrites() { return core_->rewrites(); }
 absl::Status Engine::CheckPartitions() const { return core_->gates().CheckPartitions(); }
 absl::StatusOr<runtime::CommandOutcome> Engine::FindOutcome(PartitionId partition, CommandId id) {
   return core_->FindOutcome(partition, id);
 }
 Commander& Engine::commander(std::string_view category) { return core_->commander(category); }
-std::vector<std::string> Engine::categories() const { return core_->categories(); }
-void Engine::HideErased(internal::ErasedData& erased) { core_->HideErased(erased); }
 store::EventStore& Engine::store() { return core_->store(); }
 store::EventStore& Engine::log(PartitionId partition) { return core_->log(partition); }
-absl::StatusOr<bool> Engine::HidesValuesOf(const StreamId& stream) const { return core_->HidesValuesOf(stream); }
-std::shared_ptr<const internal::Withheld> Engine::withheld() const { return core_->withheld(); }
 absl::Status Engine::CheckReads() const { return core_->CheckReads(); }
 absl::Status Engine::CheckStream(const StreamId& stream) const { return core_->CheckStream(stream); }
 absl::Status Engine::CheckModel(std::string_view name) { return core_->CheckModel(*this, name); }

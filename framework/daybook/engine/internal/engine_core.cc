@@ -49,12 +49,12 @@ EngineCore::~EngineCore() = default;
 absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions& options) {
   aggregates_ = parts.aggregates;
   access_ = std::make_unique<AccessRules>(parts.whole != nullptr ? *parts.whole : parts);
-  options.partition.check_load = std::bind_front(&EngineCore::CheckStream, this);
-  options.partition.check_create = std::bind_front(&EngineCore::CheckCreate, this);
-  options.partition.check_values = [this](const StreamId& stream) {
+  options.partition.checks.load = std::bind_front(&EngineCore::CheckStream, this);
+  options.partition.checks.create = std::bind_front(&EngineCore::CheckCreate, this);
+  options.partition.checks.values = [this](const StreamId& stream) {
     return HidesValuesOf(stream).value_or(true) ? absl::NotFoundError("they are erased") : CheckStream(stream);
   };
-  options.partition.check_rights = std::bind_front(&AccessRules::CheckUse, access_.get());
+  options.partition.checks.rights = std::bind_front(&AccessRules::CheckUse, access_.get());
   DAYBOOK_RETURN_IF_ERROR(backend_->Open(parts, options, history_));
   partition_ = backend_->opened().partition;
   partitions_ = partition_->parts();
@@ -67,7 +67,7 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   projector.on_shown = std::move(options.on_shown);
   models_ = backend_->NewRunner(std::move(projector));
   DAYBOOK_RETURN_IF_ERROR(AddPlannedModels(parts, engine));
-  for (const auto& add : options.add_external_models) DAYBOOK_RETURN_IF_ERROR(add(engine));
+  for (const auto& add : options.hooks.add_external_models) DAYBOOK_RETURN_IF_ERROR(add(engine));
   RequestExternalRebuilds(engine);
   gates_.Open(parts, *models_);
   process::ProcessRunnerOptions processes;
@@ -79,7 +79,7 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   HoldProcesses(parts, engine);
   RegisterReaders(engine);
   DAYBOOK_RETURN_IF_ERROR(backend_->Prepare(parts, options));
-  if (options.prepare_erasure) DAYBOOK_RETURN_IF_ERROR(options.prepare_erasure(engine));
+  if (options.hooks.prepare_erasure) DAYBOOK_RETURN_IF_ERROR(options.hooks.prepare_erasure(engine));
   models_->Start();
   // A local log is compared before any command runs. Other logs may not be readable until the backend has started.
   const bool is_local = backend_->kind() == LogBackend::Kind::kLocal;
@@ -202,7 +202,7 @@ absl::Status EngineCore::CheckCreate(const StreamId& stream) const {
 
 absl::Status CheckNotWithheld(const Engine& engine, const projection::ProjectionRunner& models,
                               std::string_view model) {
-  const std::shared_ptr<const Withheld> now = engine.withheld();
+  const std::shared_ptr<const Withheld> now = EngineCore::Of(engine).withheld();
   if (now == nullptr) return absl::OkStatus();
   const std::string served = models.ServedVersion(model);
   return now->models.contains(served) || now->rows.contains(served) ? ErasuresMissing() : absl::OkStatus();

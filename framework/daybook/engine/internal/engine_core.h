@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/app/engine.h"
+#include "daybook/app/internal/erased_data.h"
 #include "daybook/engine/internal/log_backend.h"
 #include "daybook/engine/internal/log_readers.h"
 #include "daybook/engine/internal/model_gates.h"
@@ -25,14 +26,15 @@ namespace daybook::app::internal {
 class LateChecks;
 class PeerChannel;
 
-// The state of an Engine, and the members that only the framework uses. No public header may include this file.
+// The state of an Engine, and the members that only the framework uses. It is not installed.
 //
 //   PeerChannel* const peers = EngineCore::Of(engine).peers();
 //
 // Thread safety: call Start and Stop from one thread, and everything else from any thread.
 class EngineCore {
  public:
-  static EngineCore& Of(Engine& engine) { return *engine.core_; }
+  static absl::StatusOr<std::unique_ptr<Engine>> Open(const ServiceParts& parts, EngineOptions options);
+  static EngineCore& Of(const Engine& engine) { return *engine.core_; }
 
   explicit EngineCore(std::unique_ptr<LogBackend> backend);
   ~EngineCore();
@@ -58,6 +60,32 @@ class EngineCore {
   store::EventStore& raw_log(PartitionId partition) { return partitions_[partition.value()]->store(); }
   store::EventStore& raw_log() { return partition_->store(); }
 
+  const std::vector<AggregatePart>& aggregates() const { return aggregates_; }
+  std::vector<std::string> categories() const;
+  // Precondition (checked): the service has such an aggregate.
+  Commander& commander(std::string_view category);
+  const AccessRules& access() const { return *access_; }
+  // Returns whether this is a query service.
+  bool has_external_events() const { return backend_->kind() == LogBackend::Kind::kRemote; }
+  // Returns the secret of list cursors, or "" if the log has it.
+  const std::string& cursor_secret() const { return backend_->opened().cursor_secret; }
+  // Returns the process managers that have run on this log, but are disabled now.
+  const std::vector<std::string>& disabled_processes() const { return backend_->opened().disabled_processes; }
+  // Returns null without EngineHooks::is_gated, if the log is shared, and after a conflict.
+  CommandGate* gate() const { return backend_->gate(); }
+
+  // Makes all reads respect `erased`, which outlives the engine. Call it at most once.
+  void HideErased(ErasedData& erased);
+  // Returns whether Engine::store() may omit values of this stream.
+  absl::StatusOr<bool> HidesValuesOf(const StreamId& stream) const;
+  // Between these calls, a restore has undone erasures, and withheld() applies.
+  void WithholdReads() { reads_withheld_.store(true, std::memory_order_relaxed); }
+  void ResumeReads() { reads_withheld_.store(false, std::memory_order_relaxed); }
+  // Returns null if nothing is withheld. Call it before you read.
+  std::shared_ptr<const Withheld> withheld() const;
+  // Counts the changes to past events in Engine::store(). Caches of past states are keyed by it.
+  std::atomic<std::uint64_t>& rewrites() { return rewrites_; }
+
   // Engine forwards to the following methods, and documents them.
   runtime::Partition& partition() { return *partition_; }
   const std::vector<runtime::Partition*>& partitions() const { return partitions_; }
@@ -65,21 +93,10 @@ class EngineCore {
   projection::ProjectionRunner& models() { return *models_; }
   process::ProcessRunner& processes() { return *processes_; }
   const bus::CommandRouter& router() const { return router_; }
-  const AccessRules& access() const { return *access_; }
-  const std::vector<AggregatePart>& aggregates() const { return aggregates_; }
-  Commander& commander(std::string_view category);
-  std::vector<std::string> categories() const;
   store::EventStore& store();
   store::EventStore& log(PartitionId partition);
   absl::StatusOr<runtime::CommandOutcome> FindOutcome(PartitionId partition, CommandId id);
   absl::Status CheckModel(const Engine& engine, std::string_view name);
-
-  void HideErased(ErasedData& erased);
-  absl::StatusOr<bool> HidesValuesOf(const StreamId& stream) const;
-  void WithholdReads() { reads_withheld_.store(true, std::memory_order_relaxed); }
-  void ResumeReads() { reads_withheld_.store(false, std::memory_order_relaxed); }
-  std::atomic<std::uint64_t>& rewrites() { return rewrites_; }
-  std::shared_ptr<const Withheld> withheld() const;
   absl::Status CheckReads() const;
   absl::Status CheckStream(const StreamId& stream) const;
 

@@ -17,6 +17,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/runtime/internal/load_state.h"
 #include "daybook/v1/process.pb.h"
 #include "daybook/v1/saga.pb.h"
@@ -64,8 +65,9 @@ class HeldSender {
     }
     const Caller owner = {.readable = *client, .writable = *client, .roles = RoleSet::All()};
     options.rights = RightsOf(owner);
-    DAYBOOK_ASSIGN_OR_RETURN(const Condition condition,
-                             Condition::Bind(engine_.access().OwnerRuleOf(command.stream.category()), owner));
+    DAYBOOK_ASSIGN_OR_RETURN(
+        const Condition condition,
+        Condition::Bind(EngineCore::Of(engine_).access().OwnerRuleOf(command.stream.category()), owner));
     const auto guard_of = [&](const Message& parsed) { return condition.GuardOf(command.stream.key(), parsed); };
     auto decided = [&engine = engine_, process, target = command.stream, id = options.id,
                     done = std::move(done)](absl::StatusOr<runtime::CommandOutcome> outcome) mutable {
@@ -79,7 +81,7 @@ class HeldSender {
   // Also loads a state that a restore withholds, because the held command may be the one that repeats the erasure.
   // Such a state has no personal values.
   absl::StatusOr<std::unique_ptr<Message>> Load(const StreamId& stream, const Message& empty) const {
-    Commander& commander = engine_.commander(stream.category());
+    Commander& commander = EngineCore::Of(engine_).commander(stream.category());
     absl::StatusOr<std::unique_ptr<Message>> state = commander.Load(stream.key());
     if (ReasonOf(state.status()) != "ERASURES_MISSING" || commander.ops() == nullptr) return state;
     DAYBOOK_ASSIGN_OR_RETURN(const auto loaded,
@@ -110,9 +112,11 @@ class HeldSender {
       DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, engine_.store().Head(stream));
       if (head.revision < revision) continue;
       DAYBOOK_ASSIGN_OR_RETURN(const auto state, Load(stream, *starters_.at(std::string(stream.category()))));
-      const std::string owner = ClientOf(*state, engine_.access().OwnerRuleOf(stream.category()).owner_field);
+      const std::string owner =
+          ClientOf(*state, EngineCore::Of(engine_).access().OwnerRuleOf(stream.category()).owner_field);
       // The owner may be a personal value that is withheld. The command must then wait, and not be rejected.
-      if (owner.empty()) DAYBOOK_RETURN_IF_ERROR(engine_.commander(stream.category()).Load(stream.key()).status());
+      if (owner.empty())
+        DAYBOOK_RETURN_IF_ERROR(EngineCore::Of(engine_).commander(stream.category()).Load(stream.key()).status());
       owners.insert(owner);
     }
     if (owners.empty() && !triggers.empty()) return absl::UnavailableError("this replica lacks the saga's trigger");

@@ -143,7 +143,7 @@ class LocalLog final : public StoredLog {
       }
       claimed.push_back({log.get(), epoch});
     }
-    if (options.is_gated) {  // the gate resumes the history, and records the ends of the logs
+    if (options.hooks.is_gated) {  // the gate resumes the history, and records the ends of the logs
       DAYBOOK_ASSIGN_OR_RETURN(gate_, CommandGate::Create(path, std::move(claimed), history));
       return absl::OkStatus();
     }

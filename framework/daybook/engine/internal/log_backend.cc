@@ -23,7 +23,7 @@ runtime::PartitionOptions LogBackend::PartitionOptionsOf(const EngineOptions& op
 }
 
 absl::Status LogBackend::OpenReadModels(const EngineOptions& options) {
-  if (opened_.directory.path.empty() || options.log_only) {
+  if (opened_.directory.path.empty() || options.hooks.log_only) {
     opened_.read_models = store::NewMemoryKeyValue();
     return absl::OkStatus();
   }

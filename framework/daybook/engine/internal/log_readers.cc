@@ -74,7 +74,7 @@ absl::StatusOr<LogReader::Progress> ProgressOfProcesses(Engine& engine) {
 }  // namespace
 
 void RegisterReaders(Engine& engine) {
-  for (const AggregatePart& aggregate : engine.aggregates()) {
+  for (const AggregatePart& aggregate : EngineCore::Of(engine).aggregates()) {
     for (const std::string& old : aggregate.upcasters.OldTypes()) {
       if (bus::internal::ErasingTypes().Has(old, aggregate.upcasters))
         projection::internal::DeclareErasingType(engine.models(), old);

@@ -120,7 +120,8 @@ absl::Status Pipeline::Denied() const { return impl_->Reword(internal::Denied())
 absl::StatusOr<internal::StateGuard> Pipeline::GuardOf(const Caller& caller, std::string_view category,
                                                        const internal::Message& command, std::string_view key) const {
   DAYBOOK_RETURN_IF_ERROR(CheckWritable());
-  absl::StatusOr<internal::StateGuard> guard = impl_->engine->access().GuardOf(caller, category, key, command);
+  absl::StatusOr<internal::StateGuard> guard =
+      internal::EngineCore::Of(*impl_->engine).access().GuardOf(caller, category, key, command);
   if (!guard.ok()) return impl_->Reword(guard.status());
   return guard;
 }
@@ -230,13 +231,15 @@ absl::StatusOr<WriteResult> Pipeline::FindOperation(const Caller& caller, std::s
   Engine& engine = *impl_->engine;
   absl::StatusOr<runtime::CommandOutcome> outcome = engine.FindOutcome(parsed->partition, parsed->command_id);
   if (!outcome.ok() && !absl::IsNotFound(outcome.status())) return outcome.status();
-  const bool is_restricted = engine.access().RestrictsOutcomes(caller);
+  const bool is_restricted = internal::EngineCore::Of(engine).access().RestrictsOutcomes(caller);
   const std::string& only = impl_->options.category;
   if (!outcome.ok() || (!only.empty() && outcome->stream.category() != only))
     return is_restricted ? hidden() : unknown();
   if (is_restricted) {
-    const auto load = [&] { return engine.commander(outcome->stream.category()).Load(outcome->stream.key()); };
-    const absl::Status allowed = engine.access().CheckOutcome(caller, *outcome, load);
+    const auto load = [&] {
+      return internal::EngineCore::Of(engine).commander(outcome->stream.category()).Load(outcome->stream.key());
+    };
+    const absl::Status allowed = internal::EngineCore::Of(engine).access().CheckOutcome(caller, *outcome, load);
     if (!allowed.ok()) return absl::IsPermissionDenied(allowed) ? hidden() : allowed;
   }
   return impl_->ResultOf(*std::move(outcome));

@@ -40,7 +40,7 @@ class ReplicatedLog final : public StoredLog {
   SharedLog* cluster() const override { return cluster_.get(); }
 
   absl::Status Open(ServiceParts& parts, const EngineOptions& options, History& history) override {
-    if (options.prepare_shared_log) options.prepare_shared_log(*cluster_);
+    if (options.hooks.prepare_shared_log) options.hooks.prepare_shared_log(*cluster_);
     opened_.events = cluster_->MakeStores();
     return StoredLog::Open(parts, options, history);
   }

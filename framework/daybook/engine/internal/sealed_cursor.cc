@@ -29,7 +29,7 @@ class NewCursorSecret final : public runtime::InputProgress {
 };
 
 absl::StatusOr<std::string> CursorSecretOf(Engine& engine) {
-  if (!engine.cursor_secret().empty()) return engine.cursor_secret();
+  if (!EngineCore::Of(engine).cursor_secret().empty()) return EngineCore::Of(engine).cursor_secret();
   store::EventStore& log = EngineCore::Of(engine).raw_log(PartitionId());
   DAYBOOK_ASSIGN_OR_RETURN(std::optional<std::string> secret, log.FindInputPosition(kCursorSecretSource));
   if (!secret) return absl::UnavailableError("This list cannot be paged until the service accepts writes. Try again.");

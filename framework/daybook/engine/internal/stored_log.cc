@@ -71,11 +71,12 @@ void AwaitOwnReplicas(const std::vector<store::EventStore*>& logs) {
 
 absl::Status StoredLog::Open(ServiceParts& parts, const EngineOptions& options, History& history) {
   DAYBOOK_RETURN_IF_ERROR(OpenStores(options));
-  if (options.check_log) DAYBOOK_RETURN_IF_ERROR(options.check_log(opened_.directory, *opened_.events.front()));
+  if (options.hooks.check_log)
+    DAYBOOK_RETURN_IF_ERROR(options.hooks.check_log(opened_.directory, *opened_.events.front()));
   if (kind() == Kind::kLocal) DAYBOOK_RETURN_IF_ERROR(CheckProgram(parts, options));
   // Before the replicas catch up with events that this release may have written elsewhere.
   if (kind() == Kind::kReplicated) DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));
-  if (!options.log_only) RecordObsoleteModels(parts, *opened_.read_models, opened_.directory);
+  if (!options.hooks.log_only) RecordObsoleteModels(parts, *opened_.read_models, opened_.directory);
   DAYBOOK_ASSIGN_OR_RETURN(runtime::PartitionOptions each, OptionsOfEach(parts, options));
   DAYBOOK_ASSIGN_OR_RETURN(opened_.partition, StartPartitions(parts, options, std::move(each), history));
   DAYBOOK_RETURN_IF_ERROR(FollowTimelines(history));
@@ -122,7 +123,7 @@ absl::Status StoredLog::CheckProgram(const ServiceParts& parts, const EngineOpti
   if (!path.empty() && FoldRecord::Read(path).sampled_by != ProgramId()) AwaitOwnReplicas(logs());
   if (opened_.events.size() > 1)
     opened_.placement = std::make_shared<PlacementGuard>(parts.aggregates, logs(), accepted, ProgramId());
-  store::KeyValue* const lists = options.log_only ? nullptr : opened_.read_models.get();
+  store::KeyValue* const lists = options.hooks.log_only ? nullptr : opened_.read_models.get();
   const UpgradeCheck check = {parts, path, logs(), lists, accepted, opened_.placement.get()};
   DAYBOOK_ASSIGN_OR_RETURN(const Findings findings, check.PlanLogs());
   DAYBOOK_RETURN_IF_ERROR(Enforce(findings));

@@ -73,7 +73,7 @@ struct InstanceFold {
 
 absl::Status InspectSaga(const app::Engine& engine, const StreamId& instance, const Exposure& exposure,
                          const ErasureNote& erasure, const InstanceFold& fold, ErasedInstance& found) {
-  if (std::ranges::count(engine.disabled_processes(), instance.category()) > 0 &&
+  if (std::ranges::count(app::internal::EngineCore::Of(engine).disabled_processes(), instance.category()) > 0 &&
       !process::internal::IsTaken(fold.state, Pack(exposure.last_input))) {
     return absl::UnavailableError(absl::StrCat("the saga ", instance.text(),
                                                " is turned off, and has not handled the stream's events. Turn it on"));

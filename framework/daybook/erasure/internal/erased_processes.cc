@@ -87,7 +87,9 @@ absl::StatusOr<bool> ErasedProcesses::FailErasedCalls(Task& task, Revision bound
     guards_[task.instance][&task] = {erased.texts, kAllRevisions};  // a failed call may be repeated at once
   }
   ReleaseCalls(task);  // it may need its other calls to end
-  DAYBOOK_ASSIGN_OR_RETURN(const auto state, engine_.commander(task.instance.category()).Load(task.instance.key()));
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const auto state,
+      app::internal::EngineCore::Of(engine_).commander(task.instance.category()).Load(task.instance.key()));
   bool has_none = true;
   for (const v1::SentCall& call : dynamic_cast<const v1::ProcessState&>(*state).calls()) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased,
@@ -163,7 +165,9 @@ bool ErasedProcesses::IsStale(const StreamId& instance, std::string_view call_id
   for (const auto& [task, erased] : guards) {
     if (erased.Has(app::internal::EngineCore::Of(engine_).raw_log(), instance, call_id).value_or(true)) return true;
   }
-  const auto state = engine_.commander(instance.category()).Load(instance.key());  // the to-do list may be behind it
+  const auto state = app::internal::EngineCore::Of(engine_)
+                         .commander(instance.category())
+                         .Load(instance.key());  // the to-do list may be behind it
   return !state.ok() || process::internal::FindCall(dynamic_cast<const v1::ProcessState&>(**state), call_id) == nullptr;
 }
 

@@ -29,7 +29,7 @@ class PublishedEvents final : public bus::internal::EventFilter {
         rules_(aggregates),
         partition_(*engine.partitions()[partition.value()]),
         filtered_(engine.log(partition)),
-        lost_(engine.withheld()),
+        lost_(app::internal::EngineCore::Of(engine).withheld()),
         source_(absl::StrCat("daybook.filtered.", partition.value(), "-of-", engine.partitions().size())) {}
 
   absl::Status Resume() override {
@@ -46,7 +46,7 @@ class PublishedEvents final : public bus::internal::EventFilter {
       return absl::OkStatus();
     }
     const StreamId stream = StreamId::Parse(event.stream).value_or(StreamId());
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, engine_.HidesValuesOf(stream));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, app::internal::EngineCore::Of(engine_).HidesValuesOf(stream));
     if (!is_erased) return absl::OkStatus();
     if (event.revision == Revision(1) || IsLost(event)) NoteFiltered(stream);
     return Replace(stream, event);

@@ -127,7 +127,7 @@ absl::Status TrackedLog::Open() {
     Log(LogLevel::kError, "the log cannot be searched for erasing events, so its reads fail and calls wait",
         {{"error", searched.ToString()}});
   }
-  engine_.HideErased(*this);
+  app::internal::EngineCore::Of(engine_).HideErased(*this);
   if (rules_.has_erasing_types()) engine_.processes().WithholdCalls(std::bind_front(&TrackedLog::WithholdsCall, this));
   return absl::OkStatus();
 }
@@ -212,7 +212,7 @@ absl::Status TrackedLog::OnEvent(const store::EventView& event, PartitionId part
     DAYBOOK_RETURN_IF_ERROR(processes_.Add(*erasure));
   }
   lost_.OnEvent(event, partition, erasure);
-  if (erasure != nullptr) ++engine_.rewrites();
+  if (erasure != nullptr) ++app::internal::EngineCore::Of(engine_).rewrites();
   return absl::OkStatus();
 }
 
@@ -269,7 +269,8 @@ absl::StatusOr<bool> TrackedLog::Filters(const StreamId& stream) {
 absl::Status TrackedLog::CatchUpFor(const StreamId& process) {
   absl::Status all = list_.CatchUp(kRemoteLagMax);
   if (!is_partial_ || !absl::IsUnavailable(all)) return all;
-  DAYBOOK_ASSIGN_OR_RETURN(const auto loaded, engine_.commander(process.category()).Load(process.key()));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto loaded,
+                           app::internal::EngineCore::Of(engine_).commander(process.category()).Load(process.key()));
   const auto& state = dynamic_cast<const v1::ProcessState&>(*loaded);
   // The state has the last input from each partition. An outbox has no inputs, and shares its aggregate's partition.
   DAYBOOK_ASSIGN_OR_RETURN(const PartitionId own, engine_.partition().PartitionOf(process));

@@ -117,7 +117,7 @@ struct PausedDatabase final : app::Extension {
   }
 
   absl::Status Configure(app::EngineOptions& options, app::Host& /*host*/) override {
-    options.add_external_models.emplace_back(
+    options.hooks.add_external_models.emplace_back(
         [](app::Engine& engine) { return engine.models().AddExternal(std::make_shared<PausedTables>()); });
     return absl::OkStatus();
   }

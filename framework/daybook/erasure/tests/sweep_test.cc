@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "absl/strings/match.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/erasure/internal/stream_search.h"
 #include "daybook/erasure/tests/patients.h"
@@ -111,7 +112,7 @@ TEST_F(SweepTest, AServiceInMemoryHidesErasedValuesToo) {
 
 TEST(StreamSearchTest, HidesErasedValuesWithoutFollowingTheLog) {
   const std::unique_ptr<app::Engine> engine = PatientApp().Open({}).value();
-  const auto search = internal::NewStreamSearch(engine->aggregates(), engine->store());
+  const auto search = internal::NewStreamSearch(app::internal::EngineCore::Of(*engine).aggregates(), engine->store());
   const auto log = search->Filter(engine->store());
   const auto admit = [&](const std::string& name) {
     pb::Admit command;
@@ -306,7 +307,8 @@ class PublisherFilterTest : public OldEventsTest {
  protected:
   // Returns the data that a new publisher sends if its topic ends before `from`.
   absl::StatusOr<std::string> PublishedFrom(Position from) {
-    const auto filter = internal::NewPublisherFilter(engine(), engine().aggregates(), PartitionId());
+    const auto filter =
+        internal::NewPublisherFilter(engine(), app::internal::EngineCore::Of(engine()).aggregates(), PartitionId());
     DAYBOOK_RETURN_IF_ERROR(filter->Resume());
     std::string data;
     for (const auto events = engine().partition().store().ReadAll(from); events->Next().value();) {

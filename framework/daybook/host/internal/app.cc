@@ -23,6 +23,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/upgrade/waiting_work.h"
 #include "daybook/host/internal/assembly.h"
 #include "daybook/host/internal/store_repair.h"
@@ -95,7 +96,7 @@ void Assembly::KeepSchemas() const {
 }
 
 absl::Status Assembly::OpenEngine(app::EngineOptions options, const Extensions& active) {
-  options.parts = &parts;
+  options.hooks.parts = &parts;
   for (const auto& extension : active) DAYBOOK_RETURN_IF_ERROR(extension->Configure(options, host));
   external = options.external_events;
   app::internal::BackupFeed* feed = nullptr;
@@ -103,7 +104,7 @@ absl::Status Assembly::OpenEngine(app::EngineOptions options, const Extensions& 
     DAYBOOK_ASSIGN_OR_RETURN(feed, app::internal::BackupFeed::Add(settings, options, host));
   }
   host.NoteStartStep("opening the stores");
-  auto opened = app::Engine::Open(parts, std::move(options));
+  auto opened = app::internal::EngineCore::Open(parts, std::move(options));
   if (!opened.ok()) {
     for (const auto& extension : active) {
       if (auto* const repair = dynamic_cast<app::internal::StoreRepair*>(extension.get()))
@@ -306,14 +307,14 @@ absl::StatusOr<std::unique_ptr<app::Engine>> App::Open(app::EngineOptions option
         "them inside your program, use App::Embed",
         {{"app", info_.name}});
   }
-  return app::Engine::Open(parts_, std::move(options));
+  return app::internal::EngineCore::Open(parts_, std::move(options));
 }
 
 absl::StatusOr<std::unique_ptr<app::Engine>> App::OpenAggregates(app::EngineOptions options) const {
   app::internal::ServiceParts parts;
   parts.aggregates = parts_.aggregates;
   parts.whole = std::make_shared<const app::internal::ServiceParts>(parts_);
-  return app::Engine::Open(parts, std::move(options));
+  return app::internal::EngineCore::Open(parts, std::move(options));
 }
 
 absl::StatusOr<PartitionId> App::PartitionOf(const StreamId& stream, std::size_t partitions) const {

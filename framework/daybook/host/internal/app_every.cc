@@ -20,7 +20,7 @@ constexpr absl::Duration kTickPollInterval = absl::Milliseconds(100);
 
 struct SchedulesExtension final : app::Extension {
   absl::Status Configure(app::EngineOptions& options, app::Host& /*host*/) override {
-    for (const app::internal::AggregatePart& part : options.parts->aggregates) {
+    for (const app::internal::AggregatePart& part : options.hooks.parts->aggregates) {
       if (part.category != Ticks::kCategory || app::internal::StoresTicks(part)) continue;
       return absl::InvalidArgumentError(
           "App::Every needs the category clock, which this service already uses. Declare the schedule in another "

@@ -77,7 +77,7 @@ absl::Status ReadinessForCustomRoutes(Engine& engine) {
 }
 
 void ExposeStalledProcesses(const ServiceParts& parts, Engine& engine, Host& host) {
-  for (const std::string& name : engine.disabled_processes()) {
+  for (const std::string& name : EngineCore::Of(engine).disabled_processes()) {
     host.health().AddNote("process." + name, [] {
       return "it has run on this log, but the settings disable it. Its work waits until you enable it again.";
     });

@@ -96,7 +96,7 @@ absl::Status Model::RunSession(const std::stop_token& stop) {
   const SessionOptions session = {
       .application = "daybook writer " + options_.catalog.service(),
       .settings = {{"lock_timeout", "2s"}, {"statement_timeout", "0"}, {"search_path", Quote(schema_) + ", public"}},
-      .only_reads = engine_.has_external_events()};
+      .only_reads = app::internal::EngineCore::Of(engine_).has_external_events()};
   DAYBOOK_ASSIGN_OR_RETURN(Connection database, Connection::Open(options_.database, session, on_silence));
   watch_.BeginSession(database, session);
   claim_.clear();  // the other instances may have been unable to reject it

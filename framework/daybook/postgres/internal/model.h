@@ -17,6 +17,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/backoff.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/postgres/database.h"
 #include "daybook/postgres/internal/catalog.h"
 #include "daybook/postgres/internal/checkpoints.h"
@@ -149,7 +150,7 @@ class Model final : public projection::internal::ExternalModel {
   mutable std::optional<Connection> sample_database_;
 
   // Only Run's thread uses these.
-  SweepCheck sweeps_{options_.definition, engine_.aggregates()};
+  SweepCheck sweeps_{options_.definition, app::internal::EngineCore::Of(engine_).aggregates()};
   FoldRecord record_;
   std::uint64_t generation_ = 0;
   std::optional<Difference> difference_;

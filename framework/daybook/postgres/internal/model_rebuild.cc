@@ -7,6 +7,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/upgrade/fold_record.h"
 #include "daybook/engine/internal/upgrade/upgrade_check.h"
 #include "daybook/postgres/internal/model.h"
@@ -119,7 +120,7 @@ absl::Status Model::CompareStatesOnce(CompareStates compare) {
 }
 
 FoldRecord::Entries Model::Corrections() const {
-  if (engine_.directory().path.empty() || engine_.has_external_events()) return {};
+  if (engine_.directory().path.empty() || app::internal::EngineCore::Of(engine_).has_external_events()) return {};
   FoldRecord::Entries corrections = app::internal::FoldRecord::Read(engine_.directory().path).corrected_by;
   std::erase_if(corrections, [this](const auto& one) { return TableOf(one.first) == nullptr; });
   return corrections;
@@ -142,7 +143,9 @@ absl::Status Model::PollRecord(Connection& database) {
   DAYBOOK_ASSIGN_OR_RETURN(const FoldRecord::News news, record_.Poll(database));
   needs_sample_ = news.needs_sample;
   if (news.is_wrong) return Prepare(database);
-  return news.is_claimed && !engine_.has_external_events() ? record_.RejectClaim(database) : absl::OkStatus();
+  return news.is_claimed && !app::internal::EngineCore::Of(engine_).has_external_events()
+             ? record_.RejectClaim(database)
+             : absl::OkStatus();
 }
 
 absl::Status Model::AwaitRebuild(Connection& database) {
@@ -170,7 +173,7 @@ absl::Status Model::AwaitRebuild(Connection& database) {
 
 absl::StatusOr<bool> Model::MayRebuild(Connection& database) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Checkpoint> stored, ReadCheckpoints(database));
-  if (engine_.has_external_events()) return false;
+  if (app::internal::EngineCore::Of(engine_).has_external_events()) return false;
   bool is_behind = false;
   std::string marks;
   for (std::size_t i = 0; i < stored.size(); ++i) {

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/postgres/internal/model.h"
 
 namespace daybook::postgres::internal {
@@ -74,12 +75,13 @@ absl::Status Model::OpenTables(Connection& database, const Schema& schema) {
   if (is_same && difference_ && difference_->kind == Difference::Kind::kErasure) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(record_, FoldRecord::Read(database, schema));
   DAYBOOK_ASSIGN_OR_RETURN(difference_, record_.Compare(database, translator_->tables()));
-  if (difference_ && !difference_->concerns_readers && engine_.has_external_events()) difference_.reset();
+  if (difference_ && !difference_->concerns_readers && app::internal::EngineCore::Of(engine_).has_external_events())
+    difference_.reset();
   const absl::Status has_same_sql = record_.CheckSchemaSql(schema, options_.definition);
   if (difference_ && !has_same_sql.ok()) difference_->kind = Difference::Kind::kColumns;  // so that kSchema runs again
   if (difference_) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(has_same_sql);
-  if (!engine_.has_external_events()) {
+  if (!app::internal::EngineCore::Of(engine_).has_external_events()) {
     DAYBOOK_RETURN_IF_ERROR(JoinTables(database));
     return RepeatCorrections(database, stored);
   }
@@ -97,7 +99,9 @@ absl::Status Model::JoinTables(Connection& database) {
   DAYBOOK_ASSIGN_OR_RETURN(record_, FoldRecord::Read(database, schema));
   DAYBOOK_RETURN_IF_ERROR(record_.Join(database, schema, translator_->tables()));
   DAYBOOK_RETURN_IF_ERROR(translator_->hashes().Prepare(database, schema));
-  return engine_.has_external_events() ? absl::OkStatus() : record_.AddWriter(database, options_.definition);
+  return app::internal::EngineCore::Of(engine_).has_external_events()
+             ? absl::OkStatus()
+             : record_.AddWriter(database, options_.definition);
 }
 
 }  // namespace daybook::postgres::internal

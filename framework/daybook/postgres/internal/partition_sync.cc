@@ -27,7 +27,9 @@ store::EventStore& PartitionSync::log() const {
 }
 
 std::uint64_t PartitionSync::term() const {
-  return model_.engine.has_external_events() ? 0 : model_.engine.partitions()[partition_.value()]->term();
+  return app::internal::EngineCore::Of(model_.engine).has_external_events()
+             ? 0
+             : model_.engine.partitions()[partition_.value()]->term();
 }
 
 bool PartitionSync::BeginTerm() {

@@ -55,9 +55,9 @@ absl::StatusOr<std::string> FirstUnerased(app::Engine& engine, store::EventStore
                                           const std::set<std::string>& streams) {
   for (const std::string& text : streams) {
     const StreamId stream = StreamId::Parse(text).value_or(StreamId());
-    const auto aggregate =
-        std::ranges::find(engine.aggregates(), stream.category(), &app::internal::AggregatePart::category);
-    if (aggregate == engine.aggregates().end()) return std::string(stream.category());
+    const auto aggregate = std::ranges::find(app::internal::EngineCore::Of(engine).aggregates(), stream.category(),
+                                             &app::internal::AggregatePart::category);
+    if (aggregate == app::internal::EngineCore::Of(engine).aggregates().end()) return std::string(stream.category());
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, app::internal::HasErasure(log, stream, aggregate->upcasters));
     // A restore may have undone the erasing event, but the values are hidden all the same.
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_hidden, app::internal::EngineCore::Of(engine).HidesValuesOf(stream));

@@ -82,9 +82,9 @@ absl::StatusOr<std::unique_ptr<Translator>> Translator::Make(const Definition& d
   std::unique_ptr<Translator> made(new Translator(schema, engine));
   made->parking_key_ = definition.parking_key;
   for (const Definition::Input& declared : definition.inputs) {
-    const auto aggregate =
-        std::ranges::find(engine.aggregates(), declared.category, &app::internal::AggregatePart::category);
-    if (aggregate == engine.aggregates().end()) {
+    const auto aggregate = std::ranges::find(app::internal::EngineCore::Of(engine).aggregates(), declared.category,
+                                             &app::internal::AggregatePart::category);
+    if (aggregate == app::internal::EngineCore::Of(engine).aggregates().end()) {
       return absl::InvalidArgumentError(
           absl::StrCat(definition.name, " reads the aggregate ", declared.category, ": add it with App::Add"));
     }

@@ -52,14 +52,14 @@ absl::StatusOr<CachedState*> CachedParts::FindAllowed(const Use& use) const {
   }
   DAYBOOK_ASSIGN_OR_RETURN(CachedState* const cached, load_(*ops, use.stream));
   const CallerRights* const rights = request_->options.rights.get();
-  if (rights != nullptr && use.acting == Acting::kAsCaller && options_.check_rights) {
+  if (rights != nullptr && use.acting == Acting::kAsCaller && options_.checks.rights) {
     AggregateUse checked = ops->UseOf(*cached->state, use.command);
     checked.key = use.stream.key();
     checked.has_events = cached->revision != Revision();
-    DAYBOOK_RETURN_IF_ERROR(options_.check_rights(*rights, checked));
+    DAYBOOK_RETURN_IF_ERROR(options_.checks.rights(*rights, checked));
   }
   // A command is allowed, because it may be the one that repeats a lost erasure.
-  if (use.command == nullptr && options_.check_load) DAYBOOK_RETURN_IF_ERROR(options_.check_load(use.stream));
+  if (use.command == nullptr && options_.checks.load) DAYBOOK_RETURN_IF_ERROR(options_.checks.load(use.stream));
   return cached;
 }
 

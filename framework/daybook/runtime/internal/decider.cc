@@ -34,14 +34,14 @@ absl::Status IdReused(CommandId id) {
 
 // A guard sees only the state, so it cannot tell an emptied aggregate from a new one.
 absl::Status CheckRightsToLead(const PartitionOptions& options, const Request& request, const CachedState& cached) {
-  if (request.options.rights == nullptr || cached.revision == Revision() || !options.check_rights)
+  if (request.options.rights == nullptr || cached.revision == Revision() || !options.checks.rights)
     return absl::OkStatus();
   AggregateUse use = request.ops->UseOf(*cached.state, nullptr);
   use.command = request.message();
   use.key = request.stream.key();
   use.has_events = true;
   use.is_lead = true;
-  return options.check_rights(*request.options.rights, use);
+  return options.checks.rights(*request.options.rights, use);
 }
 
 bool SameContent(const Fingerprint& a, const Fingerprint& b) { return a == b || SeededBug("fingerprint_unchecked"); }
@@ -181,8 +181,8 @@ absl::StatusOr<CommandOutcome> Decider::DecideOne(Request& request, Work& work) 
                                         ", which does not meet the command's precondition")),
         "REVISION_MISMATCH");
   }
-  if (options.expected.kind() == store::ExpectedRevision::Kind::kNoStream && options_.check_create) {
-    DAYBOOK_RETURN_IF_ERROR(options_.check_create(request.stream));
+  if (options.expected.kind() == store::ExpectedRevision::Kind::kNoStream && options_.checks.create) {
+    DAYBOOK_RETURN_IF_ERROR(options_.checks.create(request.stream));
   }
   absl::StatusOr<CommandOutcome> outcome = DecideOn(request, *state, work);
   if (outcome.ok() && needs_outcome) StageOutcome(request, *outcome, work);

@@ -85,8 +85,8 @@ void StagedTags::Show(google::protobuf::Message& message, TaggedEvent& tagged) c
   tagged.type = message.GetTypeName();
   tagged.data = codec::SerializeDeterministically(message);
   // Until the next sweep, the log still has erased values, which a decision could copy into a new event.
-  if (options_.check_values && codec::internal::ErasePersonalFields(message) &&
-      !options_.check_values(tagged.stream).ok()) {
+  if (options_.checks.values && codec::internal::ErasePersonalFields(message) &&
+      !options_.checks.values(tagged.stream).ok()) {
     tagged.data = codec::SerializeDeterministically(message);
   }
 }

@@ -43,8 +43,8 @@ Hub::Hub(app::Engine& engine, observe::Metrics& metrics, const Presenter& presen
     : partitions_(engine.partitions()),
       cluster_(app::internal::EngineCore::Of(engine).peers()),
       metrics_(metrics),
-      catalog_(engine.aggregates(), present),
-      states_(&engine.rewrites()),
+      catalog_(app::internal::EngineCore::Of(engine).aggregates(), present),
+      states_(&app::internal::EngineCore::Of(engine).rewrites()),
       scheduler_(catalog_, partitions_) {
   for (std::uint32_t i = 0; i < partitions_.size(); ++i) logs_.push_back(&engine.log(PartitionId(i)));
   metrics.AddCallback("subscribers", "Open subscriptions: gRPC streams and waiting HTTP requests", {},

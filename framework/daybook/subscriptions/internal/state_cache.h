@@ -28,7 +28,7 @@ class StateCache {
  public:
   using State = std::shared_ptr<const google::protobuf::Message>;
 
-  // The cache is emptied whenever `rewrites` (Engine::rewrites) changes. Null: the log is never rewritten.
+  // The cache is emptied whenever `rewrites` (EngineCore::rewrites) changes. Null: the log is never rewritten.
   explicit StateCache(const std::atomic<std::uint64_t>* rewrites) : rewrites_(rewrites) {}
 
   std::uint64_t generation() const { return rewrites_ == nullptr ? 0 : rewrites_->load(); }

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/process/tests/relay.h"
 #include "daybook/store/internal/movable_log.h"
 #include "daybook/testing/eventually.h"
@@ -112,7 +113,7 @@ class PartialProcessesTest : public ::testing::Test {
   }
 
   std::int64_t BalanceOf(std::string_view category, const std::string& key) {
-    const auto loaded = engines_.back()->commander(category).Load(key);
+    const auto loaded = app::internal::EngineCore::Of(*engines_.back()).commander(category).Load(key);
     pb::AccountState state;
     const bool is_read = loaded.ok() && state.ParseFromString(dynamic_cast<const v1::ProcessState&>(**loaded).state());
     return is_read ? state.balance() : 0;

@@ -17,6 +17,7 @@
 #include "daybook/bus/internal/topic_tail.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/cloudevents/internal/binary_mode.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
@@ -97,7 +98,7 @@ class PublishingTest : public ::testing::Test {
     return Open(topics::ClusterInstanceOptions(*bus_, partitions_, copies));
   }
   std::unique_ptr<Publishing> Publish(app::Engine& engine) {
-    options_.aggregates = engine.aggregates();
+    options_.aggregates = app::internal::EngineCore::Of(engine).aggregates();
     return Publishing::Start(options_, *bus_, engine.partitions()).value();
   }
   std::unique_ptr<bus::EventPublisher> PublishAs(bus::internal::PublisherRole role, store::EventStore& log) {
@@ -327,7 +328,7 @@ TEST_F(PublishingTest, ASplitIsRefusedWherePublicEventsGoToATopic) {
   splitting.upcasters.Split<pb::OrderedInEuros>([](const auto&) { return Emit(pb::Ordered(), pb::Settled()); });
   app_.Add<DiscreetTab>(splitting);
   const auto engine = Open();
-  options_.aggregates = engine->aggregates();
+  options_.aggregates = app::internal::EngineCore::Of(*engine).aggregates();
   EXPECT_THAT(Publishing::Start(options_, *bus_, engine->partitions()).status().ToString(),
               HasSubstr("tab splits daybook_test.v1.OrderedInEuros"));
 }
@@ -335,7 +336,7 @@ TEST_F(PublishingTest, ASplitIsRefusedWherePublicEventsGoToATopic) {
 TEST_F(PublishingTest, TopicsRevealOnlyPublicEvents) {
   app_.Add<DiscreetTab>();
   const auto engine = Open();
-  options_.aggregates = engine->aggregates();
+  options_.aggregates = app::internal::EngineCore::Of(*engine).aggregates();
   EXPECT_THAT(Publishing::Start(options_, *bus_, engine->partitions()).status().ToString(),
               HasSubstr("state_is_public"));
   options_.routes[0].state_is_public = true;

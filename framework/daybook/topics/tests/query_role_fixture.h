@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/testing/internal/forgetting_bus.h"
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/testing/tests/reserved_address.h"
@@ -67,7 +68,7 @@ class SideRoles final : public app::Extension {
     if (options_.topics == nullptr) return absl::OkStatus();
     const internal::PublishingOptions publishing = {
         .routes = {{.category = "parcel", .events_topic = "parcels.events"}},
-        .aggregates = engine.aggregates(),
+        .aggregates = app::internal::EngineCore::Of(engine).aggregates(),
         .topics_expire = true};
     for (const bus::TopicSpec& topic : internal::PublishedTopics(publishing.routes, options_.partitions, 1)) {
       DAYBOOK_RETURN_IF_ERROR(options_.topics->admin().CreateTopic(topic, absl::Minutes(1)));

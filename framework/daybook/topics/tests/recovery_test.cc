@@ -22,6 +22,7 @@
 #include "daybook/bus/internal/event_record.h"
 #include "daybook/bus/internal/topic_event_source.h"
 #include "daybook/engine/internal/command_gate.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/runtime/tests/named.h"
 #include "daybook/store/internal/history.h"
 #include "daybook/testing/eventually.h"
@@ -270,7 +271,7 @@ TEST_F(RecoveryTest, OnlyTheLogOfTheLastRunTakesWritesWhileTheBrokersAreAway) {
   Stop();
   Start(&failing_);
   EXPECT_TRUE(Write(*side_, SetLevel("a", 3)).ok());
-  EXPECT_EQ(side_->engine().gate()->timelines(), "");
+  EXPECT_EQ(app::internal::EngineCore::Of(side_->engine()).gate()->timelines(), "");
   Stop();
   fs::remove_all(Path("data/events"));
   fs::copy(Path("snapshot/events"), Path("data/events"), fs::copy_options::recursive);
@@ -281,7 +282,8 @@ TEST_F(RecoveryTest, OnlyTheLogOfTheLastRunTakesWritesWhileTheBrokersAreAway) {
   }
   failing_.polls_left = 1'000'000'000;
   ASSERT_TRUE(Eventually([&] { return side_->engine().CommandsReadiness().ok(); }));
-  EXPECT_THAT(side_->engine().gate()->timelines().value_or(""), ::testing::EndsWith("@1"))
+  EXPECT_THAT(app::internal::EngineCore::Of(side_->engine()).gate()->timelines().value_or(""),
+              ::testing::EndsWith("@1"))
       << "the unpublished write is lost";
 }
 
@@ -495,7 +497,7 @@ TEST_F(RecoveryTest, TimelinesReachQueryServicesAndSurviveTheNextRecovery) {
   WriteAndSettle(SetLevel("a", 1));
   LoseDirectory();
   RecoverAndStart();
-  const std::string timelines = side_->engine().gate()->timelines().value_or("");
+  const std::string timelines = app::internal::EngineCore::Of(side_->engine()).gate()->timelines().value_or("");
   EXPECT_THAT(timelines, ::testing::EndsWith("@1"));
   WriteAndSettle(SetLevel("a", 3));
   const bus::RecordBatch records = Records("level.events");
@@ -516,7 +518,8 @@ TEST_F(RecoveryTest, TimelinesReachQueryServicesAndSurviveTheNextRecovery) {
 
   LoseDirectory();
   RecoverAndStart();
-  EXPECT_THAT(side_->engine().gate()->timelines().value_or(""), ::testing::StartsWith(timelines + " "));
+  EXPECT_THAT(app::internal::EngineCore::Of(side_->engine()).gate()->timelines().value_or(""),
+              ::testing::StartsWith(timelines + " "));
   WriteAndSettle(SetLevel("a", 5));
   EXPECT_TRUE(Eventually(
       [&] { return (*feed)->NextBatch({}, absl::Milliseconds(1)).ok() && of_engine.timeline() > first_fork; }));

@@ -21,6 +21,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/core/outbox.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/upgrade/fold_record.h"
 #include "daybook/host/internal/plan_upgrade.h"
 #include "daybook/host/internal/verify.h"
@@ -390,7 +391,7 @@ TEST_F(SecondReleaseTest, ACorrectionReachesCachedStates) {
   Stock::factor = 2;
   ASSERT_EQ(Start(), absl::OkStatus());  // the same program, so it takes no sample
   EXPECT_EQ(Do(0, runtime::Withdraw(20))->event_count, 0U);
-  engine_->commander("account").ops()->CorrectFold(1);
+  app::internal::EngineCore::Of(*engine_).commander("account").ops()->CorrectFold(1);
   EXPECT_EQ(Do(0, runtime::Withdraw(20))->event_count, 1U);
 }
 

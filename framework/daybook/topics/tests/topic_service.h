@@ -28,7 +28,7 @@ class TopicService {
  public:
   // Without `data_dir`, the log is in memory.
   TopicService(const App& app, const KafkaTopics& topics, bus::Bus& bus, const std::string& data_dir = "")
-      : engine_(app.Open({.data_dir = data_dir, .is_gated = true}).value()) {
+      : engine_(app.Open({.data_dir = data_dir, .hooks = {.is_gated = true}}).value()) {
     const internal::TopicStagesOptions options = {
         .service = internal::ServiceTopicsOf(app, topics), .consumes = true, .publishes = true};
     stages_ = internal::TopicStages::Start(options, bus, *engine_).value();

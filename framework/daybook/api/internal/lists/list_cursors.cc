@@ -8,6 +8,7 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/sealed_cursor.h"
 
 namespace daybook::app::internal {
@@ -51,7 +52,7 @@ absl::StatusOr<std::string> ListCursors::Begin() const {
   std::optional<std::string> position;
   if (cursor.starts_with(kSealedCursorPrefix)) {
     DAYBOOK_ASSIGN_OR_RETURN(position, UnsealCursor(engine_, list_, cursor));
-    if (!position && !engine_.cursor_secret().empty()) {
+    if (!position && !EngineCore::Of(engine_).cursor_secret().empty()) {
       return BadParameter("cursor",
                           "it is not a next_cursor of this list, or it was issued by a query service with another "
                           "cursor secret. Start without a cursor.");

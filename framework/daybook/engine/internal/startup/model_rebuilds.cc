@@ -61,7 +61,7 @@ absl::Status DropRequestedModels(const ServiceParts& parts, Engine& engine) {
   for (const ModelPart& model : parts.models) {
     if (!RunsEmbedded(model)) continue;
     const std::string removed = projection::internal::RemovedModelFile(engine.directory().path, model.name);
-    const bool is_requested = !engine.has_external_events() && IsRequested(engine, model.name);
+    const bool is_requested = !EngineCore::Of(engine).has_external_events() && IsRequested(engine, model.name);
     std::error_code error;
     if (!is_requested && !std::filesystem::exists(removed, error)) continue;
     Log(LogLevel::kInfo, "rebuilding a read model, as requested", {{"projection", model.name}});
@@ -156,7 +156,8 @@ absl::Status AddPlannedModels(const ServiceParts& parts, Engine& engine) {
   Rebuilds& rebuilds = Rebuilds::Of(engine.models());
   rebuilds.Forbid(engine.conflict());
   DAYBOOK_RETURN_IF_ERROR(DropRequestedModels(parts, engine));
-  if (engine.has_external_events()) DAYBOOK_RETURN_IF_ERROR(RebuildUnversionedRows(parts, engine.read_models()));
+  if (EngineCore::Of(engine).has_external_events())
+    DAYBOOK_RETURN_IF_ERROR(RebuildUnversionedRows(parts, engine.read_models()));
   DAYBOOK_ASSIGN_OR_RETURN(const ModelPlan plan, MakeModelPlan(parts, engine.read_models()));
   if (!plan.outdated.empty()) {
     const absl::Status obstacle = engine.conflict().ok() ? rebuilds.CheckFirstEvents() : engine.conflict();

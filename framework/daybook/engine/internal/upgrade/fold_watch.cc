@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/startup/model_rebuilds.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/internal/rebuilds.h"
@@ -27,13 +28,14 @@ constexpr char kExternalPassPrefix[] = "external ";
 FoldWatch::FoldWatch(const ServiceParts& parts, Engine& engine, std::string program)
     : engine_(engine), program_(std::move(program)), progress_(engine.directory().path, program_) {
   const FoldRecord record = progress_.record();
-  const bool is_empty = engine.directory().is_new && (!engine.is_shared() || engine.has_external_events());
+  const bool is_empty =
+      engine.directory().is_new && (!engine.is_shared() || EngineCore::Of(engine).has_external_events());
   is_new_build_ = !is_empty && record.sampled_by != program_;
   for (const AggregatePart& aggregate : parts.aggregates) {
-    const auto* const ops = engine.commander(aggregate.category).ops();
+    const auto* const ops = EngineCore::Of(engine).commander(aggregate.category).ops();
     if (ops == nullptr || aggregate.fold.instance_state != nullptr) continue;  // the framework folds processes
     ops->CorrectFold(record.CorrectionOf(aggregate.category));
-    if (engine.has_external_events()) continue;
+    if (EngineCore::Of(engine).has_external_events()) continue;
     folds_[aggregate.category] = ModelsFolding(parts, aggregate.category);
     if (is_new_build_) ops->snapshot_revision_min = kUnsampledSnapshotRevisionMin;
     if (!tags_) tags_.emplace(engine, *ops->registry, progress_, std::bind_front(&FoldWatch::NoteRebuild, this));
@@ -75,16 +77,16 @@ bool FoldWatch::IsCorrected(const std::string& category) const {
 
 absl::Status FoldWatch::CheckSamples(Pacer& pacer) {
   if (tags_) DAYBOOK_RETURN_IF_ERROR(tags_->CheckSample(pacer));
-  for (const AggregatePart& aggregate : engine_.aggregates()) {
+  for (const AggregatePart& aggregate : EngineCore::Of(engine_).aggregates()) {
     if (!folds_.contains(aggregate.category)) continue;
     if (!IsCorrected(aggregate.category)) {
       const FoldSample sample = SampleOf(aggregate, folds_.at(aggregate.category), pacer);
       DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, FindInSample(sample, pacer.stop()));
       DAYBOOK_RETURN_IF_ERROR(CorrectStates(aggregate.category, difference));
     }
-    engine_.commander(aggregate.category).ops()->snapshot_revision_min = 0;
+    EngineCore::Of(engine_).commander(aggregate.category).ops()->snapshot_revision_min = 0;
   }
-  return engine_.has_external_events() ? absl::OkStatus() : engine_.CheckPartitions();
+  return EngineCore::Of(engine_).has_external_events() ? absl::OkStatus() : engine_.CheckPartitions();
 }
 
 absl::Status FoldWatch::CheckAllRows(Pacer& pacer) {
@@ -110,7 +112,7 @@ absl::Status FoldWatch::CheckAllRows(Pacer& pacer) {
 }
 
 absl::Status FoldWatch::CheckAllSnapshots(Pacer& pacer) {
-  for (const AggregatePart& aggregate : engine_.aggregates()) {
+  for (const AggregatePart& aggregate : EngineCore::Of(engine_).aggregates()) {
     if (!folds_.contains(aggregate.category) || IsCorrected(aggregate.category)) continue;
     DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, FindInAllStreams(SampleOf(aggregate, {}, pacer),
                                                                             "snapshots " + aggregate.category, pacer));
@@ -145,7 +147,8 @@ absl::Status FoldWatch::CheckExternalModels(Pacer& pacer) {
 
 absl::Status FoldWatch::CheckExternal(const std::string& model, const std::string& category, Pacer& pacer) {
   if (!folds_.contains(category)) return absl::OkStatus();
-  const AggregatePart& aggregate = *std::ranges::find(engine_.aggregates(), category, &AggregatePart::category);
+  const AggregatePart& aggregate =
+      *std::ranges::find(EngineCore::Of(engine_).aggregates(), category, &AggregatePart::category);
   const FoldSample sample = SampleOf(aggregate, {model}, pacer);
   DAYBOOK_ASSIGN_OR_RETURN(std::string difference, FindInSample(sample, pacer.stop()));
   if (difference.empty()) {
@@ -159,7 +162,7 @@ absl::Status FoldWatch::CheckExternal(const std::string& model, const std::strin
 
 FoldSample FoldWatch::SampleOf(const AggregatePart& aggregate, const std::vector<std::string>& models,
                                Pacer& pacer) const {
-  FoldSample sample = {aggregate, *engine_.commander(aggregate.category).ops(), {}};
+  FoldSample sample = {aggregate, *EngineCore::Of(engine_).commander(aggregate.category).ops(), {}};
   for (PartitionId one; one.value() < engine_.partitions().size(); one = one.Next())
     sample.logs.push_back(&engine_.log(one));
   sample.skips = [this](const StreamId& stream) { return !engine_.CheckStream(stream).ok(); };
@@ -201,7 +204,7 @@ absl::Status FoldWatch::CorrectStates(const std::string& category, const std::st
   }
   DAYBOOK_RETURN_IF_ERROR(progress_.Change([&](FoldRecord& record) {
     record.corrected_by[category] = program_;
-    engine_.commander(category).ops()->CorrectFold(record.CorrectionOf(category));
+    EngineCore::Of(engine_).commander(category).ops()->CorrectFold(record.CorrectionOf(category));
   }));
   for (const std::string& model : models) {
     auto* const external = engine_.models().External(model);

@@ -39,13 +39,13 @@ void LateChecks::Start() {
   const bool is_new_build = folds_ && folds_->is_new_build();
   start_deadline_ = MonotonicNow() + kStartDelayMax;
   thread_ = daybook::internal::StartThread("late-checks", [this](const std::stop_token& stop) { Run(stop); });
-  if (folds_ && !engine_.has_external_events()) {
+  if (folds_ && !EngineCore::Of(engine_).has_external_events()) {
     tag_thread_ = daybook::internal::StartThread(
         "tag-repair", [this](const std::stop_token& stop) { folds_->RepairTagsAfterLookUps(stop); });
   }
   const auto is_external = [this](const std::string& model) { return engine_.models().External(model) != nullptr; };
-  const bool has_external =
-      folds_ && !engine_.has_external_events() && std::ranges::any_of(engine_.models().Names(), is_external);
+  const bool has_external = folds_ && !EngineCore::Of(engine_).has_external_events() &&
+                            std::ranges::any_of(engine_.models().Names(), is_external);
   if (has_external) {
     external_thread_ =
         daybook::internal::StartThread("external-checks", [this](const std::stop_token& stop) { RunExternal(stop); });

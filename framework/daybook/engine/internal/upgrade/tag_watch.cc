@@ -29,7 +29,8 @@ TagWatch::TagWatch(Engine& engine, const runtime::internal::OpsRegistry& registr
       registry_(registry),
       progress_(progress),
       note_repair_(std::move(note_repair)),
-      has_tags_(std::ranges::any_of(engine.aggregates(), [](const auto& one) { return one.tags.has_value(); })) {
+      has_tags_(std::ranges::any_of(EngineCore::Of(engine).aggregates(),
+                                    [](const auto& one) { return one.tags.has_value(); })) {
   registry.lacks_tags = progress.record().progress.contains(kTagRepairPass) && !progress.IsFinished(kTagRepairPass);
   const LogReader::Progress repair = [&registry, is_repairing = is_repairing_](const ErasingEvent& /*event*/) {
     return registry.lacks_tags || *is_repairing ? absl::UnavailableError("the tags are being rebuilt")
@@ -42,7 +43,8 @@ std::vector<TagCheck> TagWatch::Checks() const {
   std::vector<TagCheck> checks;
   EngineCore& core = EngineCore::Of(engine_);
   for (PartitionId one; one.value() < engine_.partitions().size(); one = one.Next()) {
-    if (core.backend().IsLocal(one)) checks.push_back({engine_.aggregates(), engine_.log(one), core.raw_log(one)});
+    if (core.backend().IsLocal(one))
+      checks.push_back({EngineCore::Of(engine_).aggregates(), engine_.log(one), core.raw_log(one)});
   }
   return checks;
 }

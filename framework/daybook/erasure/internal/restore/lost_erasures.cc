@@ -145,7 +145,8 @@ void LostErasures::Publish() {
     const absl::MutexLock lock(&snapshot_mu_);
     withheld_ = std::move(next);
   }
-  streams_.empty() ? engine_.ResumeReads() : engine_.WithholdReads();
+  streams_.empty() ? app::internal::EngineCore::Of(engine_).ResumeReads()
+                   : app::internal::EngineCore::Of(engine_).WithholdReads();
   is_empty_ = streams_.empty();
 }
 

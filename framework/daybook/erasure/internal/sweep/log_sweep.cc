@@ -17,6 +17,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/erasure/internal/peers/peer_readers.h"
 #include "daybook/erasure/internal/sweep/exposure_search.h"
 #include "daybook/erasure/internal/sweep/readers.h"
@@ -206,7 +207,7 @@ class LogSweep {
       DAYBOOK_RETURN_IF_ERROR(store::internal::DeleteTags(log, rewrite.tags));
       DAYBOOK_RETURN_IF_ERROR(store::internal::DeleteSnapshots(log, rewrite.snapshots));
       DAYBOOK_RETURN_IF_ERROR(store::internal::ReplaceEvents(log, std::move(rewrite.events), context_.stop));
-      ++engine_.rewrites();
+      ++app::internal::EngineCore::Of(engine_).rewrites();
       for (const auto& [stream, floor] : rewrite.snapshots) rewritten_[stream] = std::max(rewritten_[stream], floor);
     }
     planned_bytes_ = 0;
@@ -221,7 +222,7 @@ class LogSweep {
       context_.set_activity(absl::StrCat("compacting partition ", i));
       DAYBOOK_RETURN_IF_ERROR(store::internal::Purge(*held_[i], context_.stop));
     }
-    ++engine_.rewrites();  // until now, a reader could fill a cache from an old file
+    ++app::internal::EngineCore::Of(engine_).rewrites();  // until now, a reader could fill a cache from an old file
     if (replicas_ == nullptr) {
       hidden_.NoteRewritten(std::move(rewritten_));
     } else {  // the events stay hidden, because the next replica may have their values again

@@ -12,6 +12,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/dead_letter_box.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/erasure/internal/peers/cluster_progress.h"
 #include "daybook/process/internal/todo_list.h"
 #include "daybook/projection/internal/model_marks.h"
@@ -34,7 +35,9 @@ std::string RemovedProcessOf(std::string_view model, const app::Engine& engine) 
   if (!model.starts_with(process::kTodoListPrefix)) return "";
   model.remove_prefix(process::kTodoListPrefix.size());
   const std::string category(model.substr(0, model.find('.')));
-  return std::ranges::count(engine.aggregates(), category, &AggregatePart::category) == 0 ? category : "";
+  return std::ranges::count(app::internal::EngineCore::Of(engine).aggregates(), category, &AggregatePart::category) == 0
+             ? category
+             : "";
 }
 
 std::string TimeText(std::int64_t micros) { return FormatTimestamp(Timestamp::FromMicros(micros)); }

@@ -10,6 +10,7 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/dead_letter_topics.h"
 #include "daybook/engine/internal/command_gate.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/peer_channel.h"
 #include "daybook/observe/internal/lag_watch.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
@@ -58,20 +59,22 @@ class CommandRole final : public app::Extension {
   CommandRole(CommandRoleOptions options, bus::Bus* bus) : options_(std::move(options)), bus_(bus) {}
 
   absl::Status Configure(app::EngineOptions& options, app::Host& host) override {
-    options.is_gated = options_.stages.publishes;
+    options.hooks.is_gated = options_.stages.publishes;
     // Also without --publish_events, which publishes the whole log once it is set.
     for (const bus::EventRoute& route : options_.stages.service.routes) {
       options.published_events.push_back(route.category);
       if (!route.state_topic.empty()) options.published_states.push_back(route.category);
     }
     // The cluster needs its replica check before it opens, and a later extension may set options.shared_log.
-    options.prepare_shared_log = [this, earlier = std::move(options.prepare_shared_log)](app::SharedLog& log) {
+    options.hooks.prepare_shared_log = [this,
+                                        earlier = std::move(options.hooks.prepare_shared_log)](app::SharedLog& log) {
       if (earlier) earlier(log);
       GateCluster(log);
     };
     if (options_.stages.consumes) {
       // This runs before anything is written, so a start after a failed one still knows that the data is incomplete.
-      options.check_log = [this](const app::DataDirectory& directory, store::EventStore& /*log*/) -> absl::Status {
+      options.hooks.check_log = [this](const app::DataDirectory& directory,
+                                       store::EventStore& /*log*/) -> absl::Status {
         DAYBOOK_ASSIGN_OR_RETURN(first_load_, app::FirstLoad::Start(directory, options_.upstream_admin));
         return absl::OkStatus();
       };
@@ -83,7 +86,7 @@ class CommandRole final : public app::Extension {
   }
 
   absl::Status Start(app::Engine& engine, app::Host& host) override {
-    app::internal::CommandGate* const gate = engine.gate();
+    app::internal::CommandGate* const gate = app::internal::EngineCore::Of(engine).gate();
     // A queued command would have had its ETag checked against a timeline that may still fork.
     if (gate != nullptr) gate->RefuseWhileWaiting();
     if (gate != nullptr && IsCopyOfPublisher(engine.directory().path, engine.log(PartitionId()))) {
@@ -104,8 +107,8 @@ class CommandRole final : public app::Extension {
     std::vector<std::string> active;
     if (options_.stages.consumes) active.emplace_back(kConsumerRole);
     if (options_.stages.publishes) active.emplace_back(kPublisherRole);
-    roles_.emplace(active, engine.gate() != nullptr ? engine.directory().path : "", engine.log(PartitionId()),
-                   *engine.partitions().front());
+    roles_.emplace(active, app::internal::EngineCore::Of(engine).gate() != nullptr ? engine.directory().path : "",
+                   engine.log(PartitionId()), *engine.partitions().front());
     host.AtStop([this] { roles_.reset(); });
   }
 

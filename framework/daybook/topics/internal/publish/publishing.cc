@@ -22,6 +22,7 @@
 #include "daybook/bus/internal/publisher_role.h"
 #include "daybook/bus/internal/retention.h"
 #include "daybook/bus/internal/topic_tail.h"
+#include "daybook/engine/internal/engine_core.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/subscriptions/internal/conversion.h"
 
@@ -76,7 +77,8 @@ absl::Status CompleteRoutes(PublishingOptions& options) {
 // A process manager that is turned off, and has never run on this log, has stored nothing.
 bool HasProcessEvents(const PublishingOptions& options) {
   if (options.engine == nullptr) return std::ranges::any_of(options.aggregates, IsProcessAggregate);
-  return !options.engine->processes().Names().empty() || !options.engine->disabled_processes().empty();
+  return !options.engine->processes().Names().empty() ||
+         !app::internal::EngineCore::Of(*options.engine).disabled_processes().empty();
 }
 
 }  // namespace
@@ -191,7 +193,8 @@ struct Publishing::Impl {
   const std::vector<runtime::Partition*> partitions;
   const EventCatalog catalog;
   const std::shared_ptr<bus::internal::OffsetReader> offsets;
-  subscriptions::internal::StateCache states{options.engine != nullptr ? &options.engine->rewrites() : nullptr};
+  subscriptions::internal::StateCache states{
+      options.engine != nullptr ? &app::internal::EngineCore::Of(*options.engine).rewrites() : nullptr};
   std::atomic<bool> is_stopping = false;
 
   absl::Mutex comparisons_mu;

@@ -20,8 +20,8 @@ absl::StatusOr<RecoveredEvents> RecoverFromTopics(const App& app, const KafkaTop
   options.data_dir = settings.data_dir;
   options.outcome_retention = settings.outcome_retention;
   options.accept_schema_changes = settings.accept_schema_changes;
-  options.is_gated = true;  // the gate never opens
-  options.log_only = true;
+  options.hooks.is_gated = true;  // the gate never opens
+  options.hooks.log_only = true;
   DAYBOOK_ASSIGN_OR_RETURN(const auto engine, app.OpenAggregates(options));
   store::EventStore& log = engine->store();
 

@@ -14,6 +14,7 @@
 #include "daybook/bus/internal/retention.h"
 #include "daybook/bus/internal/topic_setup.h"
 #include "daybook/engine/internal/command_gate.h"
+#include "daybook/engine/internal/engine_core.h"
 
 namespace daybook::topics::internal {
 namespace {
@@ -109,7 +110,7 @@ absl::Status TopicStages::StartPublishing(const TopicStagesOptions& options, bus
   publishing.topics_expire = options.retention.events != absl::InfiniteDuration();
   publishing.on_published = options.on_published;
   publishing.engine = &engine_;
-  if (auto* const gate = engine_.gate()) {
+  if (auto* const gate = app::internal::EngineCore::Of(engine_).gate()) {
     publishing.on_compared = [gate](const absl::Status& result) { gate->OnCompared(result); };
   }
   DAYBOOK_ASSIGN_OR_RETURN(publishing_, Publishing::Start(std::move(publishing), bus, engine_.partitions()));
@@ -123,7 +124,8 @@ void TopicStages::PublishSchemas(const TopicStagesOptions& options, bus::Bus& bu
   if (topics.empty() || !CheckTopicsHaveStoredEvents(options.service.aggregates).ok()) return;
   using IfMissing = SchemaPublisher::IfMissing;
   schemas_ = std::make_unique<SchemaPublisher>(
-      bus, SchemasTopicOf(topics), app::internal::SchemaHistoryOf(engine_.aggregates(), engine_.directory().path),
+      bus, SchemasTopicOf(topics),
+      app::internal::SchemaHistoryOf(app::internal::EngineCore::Of(engine_).aggregates(), engine_.directory().path),
       options.creates_topics ? IfMissing::kCreate : IfMissing::kWait);
 }
 
@@ -132,7 +134,8 @@ absl::Status TopicStages::StartConsuming(const TopicStagesOptions& options, bus:
   consuming.name = options.service.name;
   consuming.topics = options.service.command_topics;
   if (options.service.decode) consuming.decode = options.service.decode;
-  if (const auto* const gate = engine_.gate()) consuming.may_read = [gate] { return gate->MayReadTopics(); };
+  if (const auto* const gate = app::internal::EngineCore::Of(engine_).gate())
+    consuming.may_read = [gate] { return gate->MayReadTopics(); };
   consuming.log_is_shared = engine_.is_shared();
   consuming.in_flight_max = options.in_flight_max;
   consuming.forget_positions = options.forget_positions;

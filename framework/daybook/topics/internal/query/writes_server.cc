@@ -53,7 +53,8 @@ class ServedLog {
     side.set_loading(ReplaceInvalidUtf8(Loading()));
     side.set_is_cluster(engine_.is_shared());
     side.set_has_whole_log(engine_.CheckPartitions().ok());
-    for (const auto& aggregate : engine_.aggregates()) side.add_categories(aggregate.category);
+    for (const auto& aggregate : app::internal::EngineCore::Of(engine_).aggregates())
+      side.add_categories(aggregate.category);
     for (runtime::Partition* const partition : engine_.partitions()) {
       v1::CommandSide::Partition& described = *side.add_partitions();
       described.set_is_leader(partition->term() != 0);
@@ -133,7 +134,8 @@ absl::StatusOr<std::string> ServeWrites(const WritesServerOptions& options, app:
     log.Describe(side);
     if (instance != nullptr) DescribeCluster(*instance, side);
   };
-  serving.schemas = app::internal::SchemaHistoryOf(engine.aggregates(), engine.directory().path);
+  serving.schemas =
+      app::internal::SchemaHistoryOf(app::internal::EngineCore::Of(engine).aggregates(), engine.directory().path);
   serving.relays = engine.is_shared();
   serving.check_reads = [&engine] { return engine.CheckReads(); };
   auto server = forwarding::CommandServer::Start(serving, engine.router(), engine.partition());

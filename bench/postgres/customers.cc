@@ -74,7 +74,7 @@ static int Main(int argc, char** argv) {
     return Fill(app, argv[2], std::stoll(argv[3]), std::stoll(argv[4]));
   if (mode == "table") app.ProjectTo<Table, Customer>(postgres::Database::FromSettings());
   if (mode == "statements") app.ProjectTo<Statements, Customer>(postgres::Database::FromSettings());
-  DAYBOOK_CHECK(!app.parts().models.empty(), "the last argument is table or statements");
+  DAYBOOK_CHECK(!app::internal::PartsOf(app).models.empty(), "the last argument is table or statements");
   return app.Main(argc - 1, argv);
 }
 

@@ -20,6 +20,7 @@
 #include "consolidation/stored_rows.h"
 #include "consolidation/truncations.h"
 #include "daybook/app/app.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/auth/oidc.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
@@ -108,7 +109,7 @@ class PlanSettings final : public app::Extension {
     DAYBOOK_RETURN_IF_ERROR(ReconcileStoredRows(plan_, engine, host));
     host.health().AddCheck("truncations", std::bind_front(&Truncations::Check, truncations_));
     host.AddSharedCheck("follows", [&host] {
-      for (const daybook::bus::DeadLetterBox* box : host.dead_letters()) {
+      for (const daybook::bus::DeadLetterBox* box : daybook::app::internal::HostAccess(host).dead_letters()) {
         for (const auto& [place, count] : box->Counts()) {
           if (count > 0)
             return absl::DataLossError(place + " has changes that were not captured. See daybook dead-letters");

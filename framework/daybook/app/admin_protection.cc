@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "daybook/app/internal/access/operator_gate.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/app/internal/startup_probes.h"
 #include "daybook/app/ports.h"
 #include "daybook/base/log.h"
@@ -36,9 +37,9 @@ void WarnOfPlainTokens(const EdgeSettings& edges) {
 }  // namespace
 
 absl::Status internal::StartAuthentication(EdgeSettings& edges, Host& host) {
-  host.probes().UseTls(edges.admin_tls);
+  internal::HostAccess(host).probes().UseTls(edges.admin_tls);
   DAYBOOK_RETURN_IF_ERROR(CheckAdminRoles(edges));
-  host.probes().UseAccess({edges.peer_secret, !edges.admin_roles.view.empty()});
+  internal::HostAccess(host).probes().UseAccess({edges.peer_secret, !edges.admin_roles.view.empty()});
   if (edges.peer_secret.is_optional) {
     Log(LogLevel::kWarning,
         "peers need no secret, so the ports between instances are open. Remove --accept_peers_without_secret once all "
@@ -47,7 +48,7 @@ absl::Status internal::StartAuthentication(EdgeSettings& edges, Host& host) {
   if (!edges.admission.authentication) return absl::OkStatus();
   WarnOfPlainTokens(edges);
   // The gate is added first, so that the authentication can renew sessions in front of it.
-  host.BeforeServingPages([&edges](http::Router& pages) {
+  internal::HostAccess(host).BeforeServingPages([&edges](http::Router& pages) {
     if (!edges.admin_roles.view.empty()) RequireOperators(edges, pages);
   });
   const auto start = edges.admission.authentication->start;  // a copy, because it may replace itself

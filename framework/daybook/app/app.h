@@ -332,13 +332,11 @@ class App {
   absl::Status AddModels(store::KeyValue& read_models, projection::ProjectionRunner& runner) const;
   // Lets the extensions read their settings. The program must have parsed them already.
   absl::Status ReadExtensionSettings(const app::Settings& settings) const;
-  // Internal to the framework: returns the aggregates that were added.
-  const std::vector<app::internal::AggregatePart>& aggregates() const { return parts_.aggregates; }
-  // Internal to the framework: return everything that was declared.
   const AppInfo& info() const { return info_; }
-  const app::internal::ServiceParts& parts() const { return parts_; }
 
  private:
+  friend const app::internal::ServiceParts& app::internal::PartsOf(const App& app);
+
   absl::Status Run(const app::Settings& settings) const;
   void AddProtection(app::internal::ProtectionPart protection);
   void AddExternalModel(app::internal::ModelPart model);

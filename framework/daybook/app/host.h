@@ -30,6 +30,7 @@ class DeadLetterBox;
 namespace daybook::app {
 
 namespace internal {
+class HostAccess;
 class RestartWatch;
 class StartupProbes;
 class StatusRegistry;
@@ -100,19 +101,9 @@ class Host {
   // Adds a section to /status at a path such as "stages.reminders". `json` returns its current value, and is called
   // from any thread. Objects at the same path are merged. Call it before ServeAdmin.
   void AddStatus(std::string_view path, std::function<std::string()> json);
-  // Internal to the framework: returns the sections of /status.
-  internal::StatusRegistry& status() { return *status_; }
-  // Internal to the framework: return the places that hold the program's data. They are complete at ServeAdmin.
-  const std::vector<store::OpenStore>& stores() const { return stores_; }
-  const std::vector<bus::DeadLetterBox*>& dead_letters() const { return dead_letters_; }
-  std::vector<internal::DataCopy>& copies() { return copies_; }
-  // Internal to the framework: makes the admin page /events read `view` instead of the log in this folder.
-  void ShowLogAs(const std::string& folder, store::EventStore& view) { log_views_[folder] = &view; }
 
   // Returns the router for additional admin endpoints. Add them before ServeAdmin.
   http::Router& pages() { return pages_; }
-  // Internal to the framework: lets `visit` see the complete pages, without the probes, just before they are served.
-  void BeforeServingPages(std::function<void(http::Router&)> visit) { page_visitors_.push_back(std::move(visit)); }
   // Shows one of these pages, such as "/reminders", as a view of the console. Call it before ServeAdmin.
   void AddConsolePage(std::string title, std::string path) {
     console_pages_.emplace_back(std::move(title), std::move(path));
@@ -124,8 +115,6 @@ class Host {
   absl::Status ServeProbes(const std::string& address);
   // Shows the current step and its progress in /readyz, such as "loading rates: 3 of 9". Call it before NoteStarted.
   void NoteStartStep(std::string_view step);
-  // Internal to the framework.
-  internal::StartupProbes& probes() { return *probes_; }
 
   // Serves the console, /livez, /readyz, /metrics, /version and pages(); "" disables the admin address.
   // kFailedPrecondition: the address is in use.
@@ -145,6 +134,8 @@ class Host {
   void Stop();
 
  private:
+  friend class internal::HostAccess;
+
   const observe::BuildInfo build_;
   observe::Metrics metrics_;
   observe::Health health_;

@@ -22,6 +22,10 @@
 
 namespace daybook::app {
 
+namespace internal {
+class PipelineAccess;
+}  // namespace internal
+
 struct PipelineOptions {
   std::string service;        // AppInfo::name; command ids, generated keys and tokens depend on it
   std::string category = {};  // limits FindOperation to one aggregate; "" = all
@@ -144,17 +148,18 @@ class Pipeline {
   // partial results. It then returns the list's Missing-Changes: at most 1 for a restricted caller.
   absl::StatusOr<std::uint64_t> MissingChanges(std::string_view model, const Caller& caller) const;
 
-  // Internal to this module: Execute without types. Unless the write creates, `submit` is called at most once, and
-  // before this returns.
+ private:
+  friend class internal::PipelineAccess;
+
+  // Execute without types. Unless the write creates, `submit` is called at most once, and before this returns.
   using Submit = std::function<void(Engine&, std::string_view id, runtime::CommandOptions, runtime::OutcomeHandler)>;
   void ExecuteWith(std::string_view category, Submit submit, Write write, WriteHandler done) const;
-  // Internal to this module: like CheckModel, for a caller that checks EngineCore::withheld() itself.
+  // Like CheckModel, for a caller that checks EngineCore::withheld() itself.
   absl::Status CheckCaughtUp(std::string_view model) const;
-  // Internal to this module: applies the declared access rules to a command.
+  // Applies the declared access rules to a command.
   absl::StatusOr<internal::StateGuard> GuardOf(const Caller& caller, std::string_view category,
                                                const internal::Message& command, std::string_view key = {}) const;
 
- private:
   struct Impl;
 
   std::shared_ptr<const Impl> impl_;

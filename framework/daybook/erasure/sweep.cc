@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/erasure_rule.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -59,7 +60,7 @@ absl::Status StartTracking(TrackedLog& log, const app::Engine& engine, app::Host
   if (sweeps && !log.has_erasing_types()) {
     Log(LogLevel::kWarning, "the sweep has nothing to do, because no event type has the option (daybook.v1.erases)");
   }
-  host.copies().push_back(CopyInBackups([&log] { log.Follow(); }));
+  app::internal::HostAccess(host).copies().push_back(CopyInBackups([&log] { log.Follow(); }));
   Sweeper& sweeper = StartSweeper(
       log.options().interval, [&log](const SweepContext& context) { return log.Sweep(context); }, &log, host);
   log.AddMetrics(host.metrics());

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/app.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/app/internal/upgrade_planner.h"
 #include "daybook/base/internal/secret_file.h"
 #include "daybook/base/status.h"
@@ -20,6 +21,7 @@
 #include "daybook/postgres/internal/state_rows.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/internal/model_marks.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::postgres {
 namespace {
@@ -201,17 +203,21 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
     const std::optional<DatabaseOptions> options = options_();
     const projection::ProjectionRunner& runner = engine.models();
     for (const Definition& definition : definitions_) {
-      if (!options) host.copies().push_back(AbandonedCopyIn(internal::SchemaOf(service_, definition.name)));
+      if (!options)
+        app::internal::HostAccess(host).copies().push_back(
+            AbandonedCopyIn(internal::SchemaOf(service_, definition.name)));
     }
-    if (!options || runner.External(definitions_.front().name) == nullptr) return absl::OkStatus();
+    if (!options || projection::internal::RunnerAccess::External(runner, definitions_.front().name) == nullptr)
+      return absl::OkStatus();
     for (const Definition& definition : definitions_) {
       const std::string& name = definition.name;
       host.health().AddNote("postgres." + name, [&runner, name] { return DescribeTrouble(runner, name); });
       host.metrics().AddCallback("postgres_model_stalled", "1 if the read model in PostgreSQL waits or has stopped",
                                  {{"projection", name}},
                                  [&runner, name] { return DescribeTrouble(runner, name).empty() ? 0.0 : 1.0; });
-      host.copies().push_back(CopyIn(internal::SchemaOf(service_, name)));
-      if (const auto* const model = static_cast<const internal::Model*>(runner.External(name))) {
+      app::internal::HostAccess(host).copies().push_back(CopyIn(internal::SchemaOf(service_, name)));
+      if (const auto* const model =
+              static_cast<const internal::Model*>(projection::internal::RunnerAccess::External(runner, name))) {
         app::internal::WatchUntilStop(model->AsLeaderWork(), engine, host);
       }
     }
@@ -235,7 +241,8 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
     }
     const absl::ReaderMutexLock lock(&mu_);
     if (pool_ == nullptr) return read(absl::UnavailableError("The service is stopping. Try again."));
-    const auto& served = static_cast<const internal::Model&>(*runner_->External(runner_->ServedVersion(model)));
+    const auto& served = static_cast<const internal::Model&>(
+        *projection::internal::RunnerAccess::External(*runner_, runner_->ServedVersion(model)));
     const bool sees_all =
         request == nullptr || caller.readable.IsAll() || internal::IsSharedQuery(*parts_, model, *request);
     pool_->Submit(served, caller, sees_all ? app::ClientSet::All() : caller.readable, std::move(read));
@@ -262,8 +269,8 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
           return writers->LeaderLacks(partition, name);
         };
       }
-      DAYBOOK_RETURN_IF_ERROR(engine.models().AddExternal(
-          std::make_shared<internal::Model>(std::move(model), std::move(translator), engine)));
+      DAYBOOK_RETURN_IF_ERROR(projection::internal::RunnerAccess::AddExternal(
+          engine.models(), std::make_shared<internal::Model>(std::move(model), std::move(translator), engine)));
     }
     for (const auto& [newer, older] : parts.versions) {
       if (!IsDeclared(newer)) continue;

@@ -75,17 +75,17 @@ class Database {
     };
   }
 
-  // Internal to the framework: App::ProjectTo calls it.
-  template <class P, class... As>
-  app::internal::ModelPart Declare(std::vector<std::shared_ptr<app::Extension>>& extensions) const {
-    return Add(internal::Define<P, As...>(), extensions);
-  }
-
  private:
+  friend class daybook::App;
   class Impl;
   using OptionsSource = std::function<std::optional<DatabaseOptions>()>;  // nullopt disables the read models
 
   Database(std::in_place_t /*tag*/, OptionsSource options);
+  // App::ProjectTo calls it.
+  template <class P, class... As>
+  app::internal::ModelPart Declare(std::vector<std::shared_ptr<app::Extension>>& extensions) const {
+    return Add(internal::Define<P, As...>(), extensions);
+  }
   app::internal::ModelPart Add(internal::Definition definition,
                                std::vector<std::shared_ptr<app::Extension>>& extensions) const;
   void Submit(std::string_view model, const google::protobuf::Descriptor& request, const app::Caller& caller,

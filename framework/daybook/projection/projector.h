@@ -34,6 +34,7 @@ namespace daybook::projection {
 namespace internal {
 class ExternalModel;
 class Rebuilds;
+class RunnerAccess;
 struct RowIndex;
 class Worker;
 }  // namespace internal
@@ -169,16 +170,6 @@ class ProjectionRunner {
   // Before Start. kNotFound: no such projection.
   absl::Status Follow(std::string_view name, std::shared_ptr<RowFollower> follower);
 
-  // Internal to the framework: gives the projection `name` a secondary index, which is built before it counts as caught
-  // up. Preconditions (checked): it was added, and the runner has not started.
-  void Index(std::string_view name, const internal::RowIndex& index);
-
-  // Internal to the framework: adds a read model whose rows are in another database. Call it after the last Add, and
-  // before Start. kAlreadyExists: the name was added.
-  absl::Status AddExternal(std::shared_ptr<internal::ExternalModel> model);
-  // Internal to the framework: returns null unless AddExternal has added this read model.
-  internal::ExternalModel* External(std::string_view name) const;
-
   // Starts one thread per projection. A projection that cannot start (damaged checkpoint, or a read model of another
   // log) stops alone, with its error in Status(). One whose source cannot be reached tries again until it can.
   void Start();
@@ -257,7 +248,12 @@ class ProjectionRunner {
 
  private:
   friend class internal::Rebuilds;
+  friend class internal::RunnerAccess;
   struct Impl;
+
+  void Index(std::string_view name, const internal::RowIndex& index);
+  absl::Status AddExternal(std::shared_ptr<internal::ExternalModel> model);
+  internal::ExternalModel* External(std::string_view name) const;
 
   static std::unique_ptr<Impl> MakeImpl(const std::vector<store::EventStore*>& logs, store::KeyValue& read_models,
                                         ProjectorOptions options);

@@ -16,6 +16,7 @@
 #include "daybook/app/internal/build_id.h"
 #include "daybook/app/internal/data_directory.h"
 #include "daybook/app/internal/erasure_rule.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/app/ports.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
@@ -270,7 +271,7 @@ class ClusterExtension final : public app::Extension,
     } else {
       DAYBOOK_RETURN_IF_ERROR(internal::SetExpiredPartitionsAside(options.data_dir, options_.journal, plan));
     }
-    host.copies().push_back(
+    app::internal::HostAccess(host).copies().push_back(
         internal::CopyOnTopics(bus->admin(), "journal " + options_.journal, {options_.journal},
                                absl::StrCat("Give every instance a time in --cluster_retention, and run the "
                                             "kafka-configs.sh command that they then log. ",
@@ -283,7 +284,7 @@ class ClusterExtension final : public app::Extension,
     bus_ = bus;
     options.shared_log = std::move(log);
     if (has_all) DAYBOOK_RETURN_IF_ERROR(CopyFromOthers(*bus, options, plan, host));
-    internal::AddExpiredReplicaCopies(options.data_dir, host.copies());
+    internal::AddExpiredReplicaCopies(options.data_dir, app::internal::HostAccess(host).copies());
     return internal::AwaitBrokers(*bus, kafka_.brokers, host);  // a copy can take hours
   }
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
 #include "daybook/app/host.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/auth/oidc.h"
 #include "daybook/base/log.h"
 #include "daybook/erasure/sweep.h"
@@ -81,7 +82,7 @@ struct RouteLog final : daybook::app::Extension {
   bool RunsEverywhere() const override { return true; }
 
   absl::Status Start(daybook::app::Engine&, daybook::app::Host& host) override {
-    host.BeforeServingPages([](http::Router& pages) { LogRoutes("admin", pages); });
+    daybook::app::internal::HostAccess(host).BeforeServingPages([](http::Router& pages) { LogRoutes("admin", pages); });
     return absl::OkStatus();
   }
 

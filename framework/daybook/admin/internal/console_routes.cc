@@ -8,6 +8,7 @@
 #include "daybook/admin/internal/process_routes.h"
 #include "daybook/admin/internal/state_page.h"
 #include "daybook/admin/internal/upcast_page.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/app/internal/json/status_json.h"
 #include "daybook/app/internal/long_reads.h"
 #include "daybook/app/internal/schemas/schema_version.h"
@@ -133,7 +134,7 @@ class ConsoleRoutes {
     AddUnlessTaken(router, http::Method::kGet, "/state", On(replays_, replay));
     std::uint32_t partition = 0;
     for (const store::OpenStore& store : engine_.stores()) {
-      if (store.events != nullptr) host.ShowLogAs(store.folder, engine_.log(PartitionId(partition++)));
+      if (store.events != nullptr) HostAccess(host).ShowLogAs(store.folder, engine_.log(PartitionId(partition++)));
     }
     if (!engine_.directory().path.empty()) AddRebuildRoutes(parts_, engine_, router);
   }

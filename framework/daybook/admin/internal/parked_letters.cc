@@ -14,6 +14,7 @@
 #include "daybook/bus/internal/dead_letter_mark.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/internal/parked_messages.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app {
 
@@ -26,7 +27,8 @@ std::string PlaceOf(const std::string& model) { return absl::StrCat("read-models
 absl::StatusOr<std::vector<projection::ParkedMessage>> OldestParkedIn(const projection::ProjectionRunner& runner,
                                                                       const std::string& model,
                                                                       const projection::ParkedKey& parked) {
-  if (const auto* const external = runner.External(model)) return external->OldestParked(parked);
+  if (const auto* const external = projection::internal::RunnerAccess::External(runner, model))
+    return external->OldestParked(parked);
   DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel rows, runner.Model(model));
   return projection::OldestParked(rows, parked.key);
 }

@@ -10,6 +10,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/key.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app::internal {
 
@@ -174,7 +175,8 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
   }
   for (CommandRoute& command : api->commands) {
     if (!command.path.HasId()) command.shows = ShownOnceCreated(*api, command);
-    if (command.shows != nullptr && engine.models().External(command.shows->part->model) != nullptr) {
+    if (command.shows != nullptr &&
+        projection::internal::RunnerAccess::External(engine.models(), command.shows->part->model) != nullptr) {
       return absl::InvalidArgumentError(
           absl::StrCat("the route ", command.part->path, " responds with a row of ", command.shows->part->model,
                        ", which is in another store. Keep that read model embedded, or give its view another path"));

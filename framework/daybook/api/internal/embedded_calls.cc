@@ -6,6 +6,7 @@
 #include "daybook/api/internal/api.h"
 #include "daybook/api/internal/grpc_command.h"
 #include "daybook/api/internal/lists/list_pages.h"
+#include "daybook/api/internal/pipeline_access.h"
 #include "daybook/api/internal/queries.h"
 #include "daybook/api/internal/reads.h"
 #include "daybook/api/internal/writes.h"
@@ -103,8 +104,9 @@ absl::Status AwaitFreshView(const Api& api, std::string_view model, const ViewOp
         [&](auto done) { api.pipeline.WhenFresh(model, places, options.wait, std::move(done)); });
   };
   // A host may read as soon as Embed returns.
-  if (ReasonOf(api.pipeline.CheckCaughtUp(model)) == "CATCHING_UP" && !await(api.engine.LogEnds()).ok()) {
-    DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckCaughtUp(model));
+  if (ReasonOf(PipelineAccess(api.pipeline).CheckCaughtUp(model)) == "CATCHING_UP" &&
+      !await(api.engine.LogEnds()).ok()) {
+    DAYBOOK_RETURN_IF_ERROR(PipelineAccess(api.pipeline).CheckCaughtUp(model));
   }
   if (options.token.empty()) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const LogPlaces places, api.pipeline.PlacesOf({options.token}));

@@ -26,6 +26,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app::internal {
 
@@ -59,7 +60,9 @@ void WaitByDefault(const projection::ProjectionRunner& models, Prefer& prefer) {
   if (prefer.wait) return;
   if (prefer.models.empty()) {
     prefer.models = NamesForCallers(models);
-    std::erase_if(prefer.models, [&](const std::string& name) { return models.External(name) != nullptr; });
+    std::erase_if(prefer.models, [&](const std::string& name) {
+      return projection::internal::RunnerAccess::External(models, name) != nullptr;
+    });
   }
   if (!prefer.models.empty()) prefer.wait = kShownWithin;
 }

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/api.h"
+#include "daybook/api/internal/pipeline_access.h"
 #include "daybook/api/internal/stored_rows.h"
 #include "daybook/app/internal/access/condition.h"
 #include "daybook/app/internal/conditions.h"
@@ -19,6 +20,7 @@
 #include "daybook/core/key.h"
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/projection/internal/parked_erasures.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app::internal {
 
@@ -77,7 +79,7 @@ absl::StatusOr<StoredRow> ReadExternal(ExternalSnapshot external, const ViewPart
 // A rebuild or another fold can change a row without its revision, so the ETag then has a hash of the row. That takes
 // the place of the model's version, which If-Match ignores in every release.
 std::string VersionForTag(Engine& engine, const StoredRow& row) {
-  const auto* const external = engine.models().External(row.model);
+  const auto* const external = projection::internal::RunnerAccess::External(engine.models(), row.model);
   const bool is_rebuilt = external != nullptr ? external->WasRebuilt() : row.is_rebuilt;
   if (!is_rebuilt && !EngineCore::Of(engine).gates().HasVersionedFold(row.model)) return row.model;
   return absl::StrCat(".v", Hash64(*row.bytes));
@@ -202,7 +204,7 @@ absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const C
   const WithheldRows withheld(engine, view);
   DAYBOOK_RETURN_IF_ERROR(withheld.CheckModel());
   const auto read = [&] { return ReadAllowedRow(api, route, condition, key, withheld, external); };
-  const absl::Status whole = api.pipeline.CheckCaughtUp(view.model);
+  const absl::Status whole = PipelineAccess(api.pipeline).CheckCaughtUp(view.model);
   if (whole.ok()) return read();
 
   ModelGates& gates = EngineCore::Of(engine).gates();

@@ -24,6 +24,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/http/internal/query.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app::internal {
 
@@ -275,11 +276,12 @@ void HandleExternalView(const SharedApi& api, const ViewRoute& route, const Call
   };
   if (!places.ok()) return respond(places.status());
   const std::string& model = route.part->model;
-  api->pipeline.WhenFresh(model, *places, Pipeline::kTokenWait,
-                          [api, &model, respond = std::move(respond)](const absl::Status& fresh) mutable {
-                            if (!fresh.ok()) return respond(fresh);
-                            api->engine.models().External(model)->ReadRows(std::move(respond));
-                          });
+  api->pipeline.WhenFresh(
+      model, *places, Pipeline::kTokenWait,
+      [api, &model, respond = std::move(respond)](const absl::Status& fresh) mutable {
+        if (!fresh.ok()) return respond(fresh);
+        projection::internal::RunnerAccess::External(api->engine.models(), model)->ReadRows(std::move(respond));
+      });
 }
 
 void HandleOperation(const SharedApi& api, const Caller& caller, const http::Request& request,
@@ -316,7 +318,7 @@ std::vector<http::Router::Route> MakeRoutes(const SharedApi& api, std::string do
     routes.back().options.takes_parsed_body = true;
   }
   for (const std::unique_ptr<ViewRoute>& route : api->views) {
-    if (api->engine.models().External(route->part->model) != nullptr) {
+    if (projection::internal::RunnerAccess::External(api->engine.models(), route->part->model) != nullptr) {
       add(http::Method::kGet, route->part->path, std::bind_front(&HandleExternalView, api, std::cref(*route)));
       continue;
     }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/api/internal/pipeline_access.h"
 #include "daybook/base/reason.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/engine/internal/engine_core.h"
@@ -23,7 +24,7 @@ absl::Status AmbiguousKey(const std::string& variable) {
 }
 
 // A create may be attempted with several keys, so each attempt gets a copy of the command.
-Pipeline::Submit SubmitCopies(const CommandPart& part, std::shared_ptr<const Message> command, StateGuard guard) {
+PipelineAccess::Submit SubmitCopies(const CommandPart& part, std::shared_ptr<const Message> command, StateGuard guard) {
   return
       [&part, command = std::move(command), guard = std::move(guard)](
           Engine& engine, std::string_view id, runtime::CommandOptions&& options, runtime::OutcomeHandler&& decided) {
@@ -37,7 +38,8 @@ Pipeline::Submit SubmitCopies(const CommandPart& part, std::shared_ptr<const Mes
 }  // namespace
 
 void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&& request, WriteHandler done) {
-  absl::StatusOr<StateGuard> guard = pipeline.GuardOf(caller, request.part->category, *request.command, request.id);
+  absl::StatusOr<StateGuard> guard =
+      PipelineAccess(pipeline).GuardOf(caller, request.part->category, *request.command, request.id);
   if (!guard.ok()) return done(guard.status());
   // The fingerprint covers the command, not its spelling, because a retry may use the other protocol.
   std::string content;
@@ -63,9 +65,9 @@ void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&&
     part.execute(EngineCore::Of(engine).commander(part.category), id, *request.command, std::move(options),
                  *std::move(guard), std::move(decided));
   };
-  Pipeline::Submit submit = std::ref(submit_once);
+  PipelineAccess::Submit submit = std::ref(submit_once);
   if (write.creates) submit = SubmitCopies(part, std::move(request.command), *std::move(guard));
-  pipeline.ExecuteWith(part.category, std::move(submit), std::move(write), std::move(done));
+  PipelineAccess(pipeline).ExecuteWith(part.category, std::move(submit), std::move(write), std::move(done));
 }
 
 }  // namespace daybook::app::internal

@@ -43,6 +43,10 @@ struct SagaDefinition;
 }  // namespace daybook::process
 
 // What a service is made of, with the user's types behind functions: everything that works on it is compiled once.
+namespace daybook {
+class App;
+}  // namespace daybook
+
 namespace daybook::app {
 class Engine;
 }  // namespace daybook::app
@@ -328,6 +332,9 @@ struct ServiceParts {
   bool DeclaresRoutes() const { return !commands.empty() || !views.empty() || !histories.empty() || !queries.empty(); }
   bool DeclaresLists() const;
 };
+
+// Returns everything that the app has declared.
+const ServiceParts& PartsOf(const App& app);
 
 // Adds the service's read models to a runner, and makes the events of its other aggregates known.
 absl::Status AddModels(const ServiceParts& parts, store::KeyValue& read_models, projection::ProjectionRunner& runner);

@@ -8,13 +8,14 @@
 #include <utility>
 #include <vector>
 
+#include "daybook/app/internal/host_access.h"
 #include "daybook/observe/internal/admin_endpoints.h"
 
 namespace daybook::app::internal {
 
 // Builds /status from the sections that a program's parts register.
 //
-//   host.status().Add("stages.events", [&] { return boost::json::object{{"lag_events", publisher.lag()}}; });
+//   HostAccess(host).status().Add("stages.events", [&] { return boost::json::object{{"lag_events", publisher.lag()}}; });
 //
 // Thread safety: add sections from one thread, before the page is served. They are then called from any thread.
 // Invariant: objects at the same path are merged. Of other values, the first that is not null is shown, so several

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "daybook/app/app.h"
 #include "daybook/app/internal/access/access_checks.h"
 #include "daybook/app/pipeline.h"
 #include "daybook/app/ports.h"
@@ -283,7 +284,7 @@ TEST(PortsTest, OnlyLoopbackNeedsNoDecision) {
 
 TEST(PortsTest, TheApiBeyondLoopbackNeedsTokensOrAProxyOrOpenAccess) {
   const auto check = [](const App& app, const EdgeSettings& edges) {
-    return internal::CheckPorts(app.parts(), {}, edges).ToString();
+    return internal::CheckPorts(app::internal::PartsOf(app), {}, edges).ToString();
   };
   EdgeSettings edges;
   edges.http_address = "127.0.0.1:8080";

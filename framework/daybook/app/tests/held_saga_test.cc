@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "daybook/app/app.h"
 #include "daybook/app/tests/owned_accounts.h"
 #include "daybook/host/internal/plan_upgrade.h"
 #include "daybook/process/saga.h"
@@ -210,7 +211,7 @@ class CrossingWorkTest : public ::testing::TestWithParam<std::size_t> {
     Settings settings;
     settings.plan_upgrade = directory_.path();
     std::ostringstream out;
-    const absl::Status planned = internal::PrintUpgradePlan(app.parts(), {}, settings, out);
+    const absl::Status planned = internal::PrintUpgradePlan(app::internal::PartsOf(app), {}, settings, out);
     return out.str() + planned.ToString();
   }
 

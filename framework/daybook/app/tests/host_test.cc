@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "daybook/app/internal/core_count.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/app/internal/status_registry.h"
 #include "daybook/host/internal/restart_watch.h"
 #include "daybook/http/testing/client.h"
@@ -20,16 +21,18 @@ TEST(HostTest, StatusMergesSectionsAndShowsTheFirstError) {
   host.AddStatus("stages.commands", [] { return R"({"lag":1})"; });
   host.AddStatus("", [] { return R"({"error":"first","stages":{"events":[12.5,2.0]}})"; });
   host.AddStatus("error", [] { return R"("second")"; });
-  EXPECT_EQ(host.status().Json(), R"({"error":"first","stages":{"commands":{"lag":1},"events":[12.5,2.0]}})"
-                                  "\n");
+  EXPECT_EQ(internal::HostAccess(host).status().Json(),
+            R"({"error":"first","stages":{"commands":{"lag":1},"events":[12.5,2.0]}})"
+            "\n");
 }
 
 TEST(HostTest, StatusStaysValidJson) {
   Host host({"test", "1", ""});
-  host.status().Add("rate", [] { return std::numeric_limits<double>::infinity(); });
-  host.status().Add("path", [] { return "\xff"; });
+  internal::HostAccess(host).status().Add("rate", [] { return std::numeric_limits<double>::infinity(); });
+  internal::HostAccess(host).status().Add("path", [] { return "\xff"; });
   host.AddStatus("broken", [] { return "{"; });
-  EXPECT_THAT(host.status().Json(), ::testing::StartsWith("{\"rate\":null,\"path\":\"\uFFFD\",\"broken\":{\"error\":"));
+  EXPECT_THAT(internal::HostAccess(host).status().Json(),
+              ::testing::StartsWith("{\"rate\":null,\"path\":\"\uFFFD\",\"broken\":{\"error\":"));
 }
 
 TEST(HostTest, ASharedCheckDoesNotReplaceAnEarlierOne) {

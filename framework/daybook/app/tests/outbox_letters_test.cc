@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "daybook/app/host.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/app/tests/outbox_fixture.h"
 #include "daybook/bus/internal/dead_letter_box.h"
 
@@ -23,7 +24,7 @@ class OutboxLettersTest : public OutboxTest {
  protected:
   daybook::bus::DeadLetterBox& Box() {
     daybook::app::internal::AddOutboxLetters(*engine_, host_);
-    return *host_.dead_letters().back();
+    return *daybook::app::internal::HostAccess(host_).dead_letters().back();
   }
   // Waits until there is one letter, and returns it.
   daybook::bus::DeadLetterEntry Letter(const std::string& but = "") {

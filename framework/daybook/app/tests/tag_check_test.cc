@@ -33,7 +33,7 @@ TEST(TagCheckTest, ARepairRemovesNoTagTooEarlyAndNoneThatItCannotJudge) {
   append("other", codec::TypeName<pb::Deposited>(), "", "of another program");
   App app({.name = "owners", .about = "Owners.", .version = "1"});
   app.Add<runtime::PartlyNamed>();
-  const internal::TagCheck check = {app.aggregates(), *log, *log};
+  const internal::TagCheck check = {app::internal::PartsOf(app).aggregates, *log, *log};
   ASSERT_EQ(check.Retag({}), absl::OkStatus());
   EXPECT_EQ(log->FindTag("owner:ada").value(), Position(1));
   append("named", codec::TypeName<pb::Deposited>(), "", "owner:ada");  // from a leader of the previous release

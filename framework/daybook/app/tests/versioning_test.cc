@@ -218,7 +218,7 @@ class VersioningTest : public ::testing::Test {
   // Returns what `app` would do to the read models of the open engine.
   std::string PlannedModels(const App& app) {
     EXPECT_EQ(engine_->models().CatchUp(Position(4), absl::Minutes(1)), absl::OkStatus());
-    const internal::Findings findings = internal::PlanModels(app.parts(), engine_->read_models()).value();
+    const internal::Findings findings = internal::PlanModels(internal::PartsOf(app), engine_->read_models()).value();
     std::string text;
     for (const internal::Finding& finding : findings) text += finding.text;
     return text;
@@ -259,7 +259,8 @@ TEST_F(VersioningTest, SwappedNumbersAreRefusedUntilEachIsAccepted) {
   EXPECT_THAT(Open(swapped, {email}), HasSubstr(phone));
   std::ostringstream out;
   EXPECT_EQ(ReasonOf(Verify(swapped, data_).status()), "SCHEMA_INCOMPATIBLE");
-  EXPECT_EQ(ReasonOf(PrintState(swapped.aggregates(), data_, "contact/a", "", out)), "SCHEMA_INCOMPATIBLE");
+  EXPECT_EQ(ReasonOf(PrintState(internal::PartsOf(swapped).aggregates, data_, "contact/a", "", out)),
+            "SCHEMA_INCOMPATIBLE");
   EXPECT_EQ(Open(AppOf<OldContact>()), "");
   EXPECT_EQ(Open(swapped, {email, phone}), "");
   EXPECT_EQ(Open(swapped), "");
@@ -291,7 +292,7 @@ TEST_F(VersioningTest, CompatibleChangesDoNotReadTheLog) {
   const auto unread = [](Position) -> std::unique_ptr<store::EventCursor> { throw std::logic_error("it was read"); };
   const internal::SchemaCheck check = {.data_dir = data_, .logs = {{Position(4), unread}}};
   for (const App& app : {AppOf<OldContact>(), AppOf<Contact>(Splitting())}) {
-    EXPECT_EQ(internal::CheckSchemas(app.aggregates(), check), absl::OkStatus());
+    EXPECT_EQ(internal::CheckSchemas(internal::PartsOf(app).aggregates, check), absl::OkStatus());
   }
 }
 
@@ -452,7 +453,7 @@ TEST_F(VersioningTest, AllFoldsAgreeAndIgnoreTheOldSnapshot) {
   engine_.reset();
   std::ostringstream out;
   EXPECT_EQ(PrintVerification(app, data_, out), absl::OkStatus());
-  EXPECT_EQ(PrintState(app.aggregates(), data_, "contact/a", "1", out), absl::OkStatus());
+  EXPECT_EQ(PrintState(internal::PartsOf(app).aggregates, data_, "contact/a", "1", out), absl::OkStatus());
   EXPECT_THAT(out.str(), HasSubstr(R"("email":"a@x","phone":"111")"));
 }
 

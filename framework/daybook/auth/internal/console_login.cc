@@ -19,6 +19,7 @@
 #include "absl/time/time.h"
 #include "daybook/app/answers.h"
 #include "daybook/app/internal/access/operator_gate.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/app/internal/html_text.h"
 #include "daybook/auth/internal/console_sessions.h"
 #include "daybook/auth/internal/json_members.h"
@@ -312,7 +313,7 @@ absl::Status AddConsoleLogin(const OidcOptions& options, Issuer& issuer, Verifie
   ConsoleClient& client =
       host.Keep(std::make_unique<ConsoleClient>(options, issuer, verifier, *edges.admission.clock, std::move(secret)));
   ConsoleLogin* const login = &host.Keep(std::make_unique<ConsoleLogin>(options, edges, client, key));
-  host.BeforeServingPages(std::bind_front(&ConsoleLogin::RenewInFrontOf, login));
+  app::internal::HostAccess(host).BeforeServingPages(std::bind_front(&ConsoleLogin::RenewInFrontOf, login));
   edges.admission.authentication->identify_session = std::bind_front(&ConsoleLogin::Identify, login);
   const http::RouteOptions open = {.skips_authentication = true};
   host.pages()

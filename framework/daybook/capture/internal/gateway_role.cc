@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/app/admin_protection.h"
+#include "daybook/app/app.h"
 #include "daybook/app/host.h"
 #include "daybook/app/internal/data_directory.h"
 #include "daybook/base/config.h"
@@ -68,7 +69,8 @@ bool HoldsService(const std::string& data_dir) {
 absl::Status Start(const GatewayRole& role, const App& app, const app::Settings& settings, app::Host& host,
                    absl::Status& refusal) {
   app::EdgeSettings edges = settings.edges;
-  DAYBOOK_RETURN_IF_ERROR(app::ProtectAdmin(app.parts().authentication.value_or(app::Authentication()), edges, host));
+  DAYBOOK_RETURN_IF_ERROR(
+      app::ProtectAdmin(app::internal::PartsOf(app).authentication.value_or(app::Authentication()), edges, host));
   std::vector<std::string> stores;
   for (const Source& source : role.live.sources) stores.push_back(kRowsFolderPrefix + source.instance);
   DAYBOOK_ASSIGN_OR_RETURN(

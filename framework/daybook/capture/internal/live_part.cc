@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/app/local_only.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
@@ -54,7 +55,8 @@ void AddFollowingChecks(const LiveGateway& live, SourceWatch& connectors, const 
 
 void AddCapturedCopies(bus::Admin& admin, const LiveGatewayOptions& gateway, app::Host& host) {
   const auto add = [&](const std::string& place, std::vector<std::string> names, const char* remedy) {
-    host.copies().push_back(topics::internal::CopyOnTopics(admin, place, std::move(names), remedy));
+    app::internal::HostAccess(host).copies().push_back(
+        topics::internal::CopyOnTopics(admin, place, std::move(names), remedy));
   };
   for (const Source& source : gateway.sources) {
     add(absl::StrCat("captured topics ", source.prefix, ".* (longer if they are idle)"),

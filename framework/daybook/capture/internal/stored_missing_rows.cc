@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/app.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 #include "daybook/capture/internal/executor_sink.h"
@@ -61,7 +62,7 @@ absl::Status HandleStoredMissingRows(const App& app, const Database& database, c
                                             SettingName("instance"), ", which the service has too"));
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<app::Engine> engine,
-                           app::internal::EngineCore::Open(app.parts(), {.data_dir = data_dir}));
+                           app::internal::EngineCore::Open(app::internal::PartsOf(app), {.data_dir = data_dir}));
   DAYBOOK_RETURN_IF_ERROR(engine->conflict());
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<store::KeyValue> kept, store::OpenRocksKeyValue(rows));
   ExecutorSink sink(engine->router(), database.actor());

@@ -11,6 +11,7 @@
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/projection/internal/partial_progress.h"
 #include "daybook/projection/internal/rebuilds.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -162,7 +163,7 @@ bool ModelGates::HasVersionedFold(std::string_view version) const {
 }
 
 bool ModelGates::HasStates(std::string_view model) const {
-  return models_->External(model) == nullptr &&
+  return projection::internal::RunnerAccess::External(*models_, model) == nullptr &&
          projection::internal::HasStatesAsRows(*backend_.opened().read_models, models_->ServedVersion(model));
 }
 

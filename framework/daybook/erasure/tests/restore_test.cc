@@ -9,6 +9,7 @@
 #include "daybook/app/answers.h"
 #include "daybook/erasure/tests/patients.h"
 #include "daybook/projection/internal/external_model.h"
+#include "daybook/projection/internal/runner_access.h"
 #include "daybook/store/internal/register_file.h"
 #include "daybook/subscriptions/serve.h"
 
@@ -117,8 +118,9 @@ struct PausedDatabase final : app::Extension {
   }
 
   absl::Status Configure(app::EngineOptions& options, app::Host& /*host*/) override {
-    options.hooks.add_external_models.emplace_back(
-        [](app::Engine& engine) { return engine.models().AddExternal(std::make_shared<PausedTables>()); });
+    options.hooks.add_external_models.emplace_back([](app::Engine& engine) {
+      return projection::internal::RunnerAccess::AddExternal(engine.models(), std::make_shared<PausedTables>());
+    });
     return absl::OkStatus();
   }
 };

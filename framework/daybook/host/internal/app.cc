@@ -237,7 +237,7 @@ absl::Status Assembly::Start() {
 }  // namespace
 
 app::Settings app::internal::AdjustedSettings(const App& app, const Extensions& extensions, app::Settings settings) {
-  EnableAuthentication(app.parts(), settings.edges.admission);
+  EnableAuthentication(app::internal::PartsOf(app), settings.edges.admission);
   for (const auto& extension : extensions) extension->AdjustSettings(app, settings);
   if (settings.init) settings.roles.Declare(ProcessRole::kInit, "init");
   if (settings.verify) settings.roles.Declare(ProcessRole::kVerify, "verify");
@@ -251,9 +251,12 @@ app::Settings app::internal::AdjustedSettings(const App& app, const Extensions& 
 
 absl::Status app::internal::StartServiceWith(RouteServer serve, const App& app, const Settings& settings,
                                              Extensions extensions, Host& host) {
-  Assembly assembly = {app.info(), settings, app.parts(), std::move(extensions), host, std::move(serve)};
+  Assembly assembly = {app.info(), settings,        app::internal::PartsOf(app), std::move(extensions),
+                       host,       std::move(serve)};
   return host.Keep(std::make_unique<Assembly>(std::move(assembly))).Start();
 }
+
+const app::internal::ServiceParts& app::internal::PartsOf(const App& app) { return app.parts_; }
 
 App::App(AppInfo info) : info_(std::move(info)) { parts_.add_indexes = &app::internal::AddIndexes; }
 App::~App() = default;

@@ -5,6 +5,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "daybook/app/app.h"
 #include "daybook/app/internal/edges.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/app/internal/startup_probes.h"
 #include "daybook/app/json_calls.h"
 #include "daybook/base/reason.h"
@@ -58,7 +59,7 @@ absl::Status ServeUntilShutdown(observe::BuildInfo build, const DataWait& wait,
                                 absl::FunctionRef<absl::Status(Host&)> start) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto shutdown, observe::ShutdownSignal::Install());
   Host host(build);
-  return internal::WhenDataIsFree(host.probes(), wait, *shutdown, [&]() -> absl::Status {
+  return internal::WhenDataIsFree(internal::HostAccess(host).probes(), wait, *shutdown, [&]() -> absl::Status {
     std::optional<observe::LongStart> begun(*shutdown);
     const absl::Cleanup stop = [&host] { host.Stop(); };  // before the next process gets the data directory
     DAYBOOK_RETURN_IF_ERROR(host.ServeProbes(wait.admin_address));

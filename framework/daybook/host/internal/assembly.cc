@@ -15,6 +15,7 @@
 #include "daybook/api/internal/grpc_api.h"
 #include "daybook/api/internal/openapi.h"
 #include "daybook/api/internal/rest_api.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/app/internal/read_model_status.h"
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
@@ -59,7 +60,7 @@ void ExposeEngine(Engine& engine, const LagBoard& lags, Host& host) {
   AddModelPages(models, host.pages());
   host.AddDeadLetters(host.Keep(std::make_unique<ParkedLetters>(models)));
   AddOutboxLetters(engine, host);
-  AddModelStatus(models, lags, Clock::System(), host.status());
+  AddModelStatus(models, lags, Clock::System(), HostAccess(host).status());
   ExposeStorage(engine, host);
 }
 

@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/api.h"
+#include "daybook/app/app.h"
 #include "daybook/app/internal/access/access_checks.h"
 #include "daybook/app/internal/access/authentication.h"
 #include "daybook/app/internal/data_directory.h"
@@ -81,7 +82,7 @@ struct EmbeddedApp::Impl {
     if (!internal::IsExiting()) delete impl;
   }
 
-  Impl(const App& app, LogSink sink) : scope(std::move(sink)), info(app.info()), parts(app.parts()) {}
+  Impl(const App& app, LogSink sink) : scope(std::move(sink)), info(app.info()), parts(app::internal::PartsOf(app)) {}
 
   absl::StatusOr<app::internal::PublicAddresses> Serve(app::Engine& engine, app::internal::Routes routes) {
     DAYBOOK_RETURN_IF_ERROR(routes.rest.status());

@@ -96,7 +96,8 @@ absl::StatusOr<bool> CheckPlaces(const App& app, const std::vector<store::EventS
     absl::StrAppend(&report.findings.back(), ". ", store::internal::kSplitAdvice);
     return true;
   }
-  internal::PlacementGuard placement(app.aggregates(), logs, {}, "verify");  // no note has this name, so it reads all
+  internal::PlacementGuard placement(internal::PartsOf(app).aggregates, logs, {},
+                                     "verify");  // no note has this name, so it reads all
   for (const internal::Finding& finding : placement.Check()) Find(report, finding.text);
   return false;
 }
@@ -217,7 +218,8 @@ absl::StatusOr<VerifyReport> OpenAndVerify(const App& app, const std::string& da
   }
   internal::SchemaCheck schemas = {data_dir};
   for (store::EventStore* const log : logs) schemas.AddLog(*log, log->DurableWatermark());
-  DAYBOOK_RETURN_IF_ERROR(internal::CheckSchemas(app.aggregates(), schemas));  // before the read models catch up
+  DAYBOOK_RETURN_IF_ERROR(
+      internal::CheckSchemas(internal::PartsOf(app).aggregates, schemas));  // before the read models catch up
   if (!partial.partitions_elsewhere.empty()) {
     DAYBOOK_RETURN_IF_ERROR(CheckDensities(logs, partial));
     DAYBOOK_RETURN_IF_ERROR(CheckPlaces(app, logs, partial).status());

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "daybook/app/internal/host_access.h"
 #include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/internal/seeded_bug.h"
 #include "daybook/tool/backup_command.h"
@@ -24,7 +25,8 @@ class ExportOfC final : public app::Extension {
  public:
   absl::Status Start(app::Engine& engine, app::Host& host) override {
     if (engine.directory().path.ends_with("/c"))
-      host.copies().push_back({"the export of c", [] { return std::optional(absl::InfiniteDuration()); }});
+      app::internal::HostAccess(host).copies().push_back(
+          {"the export of c", [] { return std::optional(absl::InfiniteDuration()); }});
     return absl::OkStatus();
   }
 };

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "daybook/app/app.h"
 #include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
@@ -314,7 +315,8 @@ TEST_F(PublishingTest, ListenersSkipPlaceholdersAndRecoveryRefusesThem) {
 TEST_F(PublishingTest, AggregatesNeedARouteAndProcessManagersMustNotHaveOne) {
   app_.Add<Tab>().Process<Kitchen, process::From::kBeginning, Tab>();
   const auto check = [this] {
-    return topics::internal::CheckEveryAggregateHasRoute(options_.routes, app_.aggregates()).ToString();
+    return topics::internal::CheckEveryAggregateHasRoute(options_.routes, app::internal::PartsOf(app_).aggregates)
+        .ToString();
   };
   EXPECT_EQ(check(), "OK");
   options_.routes[1].category = "kitchen";
@@ -357,8 +359,9 @@ TEST_F(PublishingTest, TopicsRevealOnlyPublicEvents) {
   EXPECT_EQ(event.previous, Position(1));
 
   EXPECT_EQ(RefusalOfRecovery(), "PUBLIC_EVENTS_ONLY");
-  for (const absl::Status& refusal : {feed->NextBatch({}, kLimit).status(), source.Open({}).status(),
-                                      topics::internal::CheckTopicsHaveStoredEvents(app_.aggregates())}) {
+  for (const absl::Status& refusal :
+       {feed->NextBatch({}, kLimit).status(), source.Open({}).status(),
+        topics::internal::CheckTopicsHaveStoredEvents(app::internal::PartsOf(app_).aggregates)}) {
     EXPECT_THAT(refusal.ToString(), HasSubstr("--events_from=command_side"));
   }
 }

@@ -130,7 +130,7 @@ class SecondReleaseTest : public ::testing::Test {
     app::Settings settings = settings_;
     settings.plan_upgrade = settings_.data_dir;
     std::ostringstream out;
-    const absl::Status planned = app::internal::PrintUpgradePlan(app_.parts(), {}, settings, out);
+    const absl::Status planned = app::internal::PrintUpgradePlan(app::internal::PartsOf(app_), {}, settings, out);
     return out.str() + planned.ToString();
   }
   void PrepareCopy(const std::string& choices) {
@@ -384,7 +384,8 @@ TEST_F(SecondReleaseTest, ARelocatedDirectoryStillRequiresItsErasureRegister) {
   ASSERT_EQ(Start(), absl::OkStatus());
   ASSERT_EQ(app::internal::RequireRegister("/register", engine_->log(PartitionId())), absl::OkStatus());
   ASSERT_EQ(Relocate(""), absl::OkStatus());
-  EXPECT_EQ(app::internal::CheckBeforeImport(app_.parts(), settings_.data_dir, {}).value(), "/register");
+  EXPECT_EQ(app::internal::CheckBeforeImport(app::internal::PartsOf(app_), settings_.data_dir, {}).value(),
+            "/register");
 }
 
 TEST_F(SecondReleaseTest, ACorrectionReachesCachedStates) {

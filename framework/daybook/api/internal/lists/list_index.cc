@@ -17,6 +17,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/internal/row_writer.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -215,8 +216,9 @@ absl::Status AddIndexes(const ServiceParts& parts, projection::ProjectionRunner&
   for (const std::string& model : runner.Names()) {
     const ModelIndex& index = by_model[parts.FirstVersionOf(model)];
     if (const std::string definition = index.Definition(); !definition.empty()) {
-      runner.Index(model, {definition, std::bind_front(&ModelIndex::EntriesOf, index),
-                           std::bind_front(&ModelIndex::HaveSameEntries, index)});
+      projection::internal::RunnerAccess::Index(runner, model,
+                                                {definition, std::bind_front(&ModelIndex::EntriesOf, index),
+                                                 std::bind_front(&ModelIndex::HaveSameEntries, index)});
     }
   }
   return absl::OkStatus();

@@ -15,6 +15,7 @@
 #include "daybook/api/internal/lists/list_cursors.h"
 #include "daybook/api/internal/lists/list_index.h"
 #include "daybook/api/internal/lists/list_scans.h"
+#include "daybook/api/internal/pipeline_access.h"
 #include "daybook/api/internal/stored_rows.h"
 #include "daybook/app/internal/access/condition.h"
 #include "daybook/base/hash.h"
@@ -189,7 +190,7 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Call
   const ViewPart& view = *route.part;
   const WithheldRows withheld(api.engine, view);
   DAYBOOK_RETURN_IF_ERROR(withheld.CheckModel());
-  DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckCaughtUp(view.model));
+  DAYBOOK_RETURN_IF_ERROR(PipelineAccess(api.pipeline).CheckCaughtUp(view.model));
   DAYBOOK_RETURN_IF_ERROR(CheckComplete(api, view, condition, external));
   DAYBOOK_RETURN_IF_ERROR(CheckLimit(request.limit));
   DAYBOOK_ASSIGN_OR_RETURN(ListCriteria criteria, ListCriteria::Parse(route.fields, request.filters));

@@ -20,6 +20,7 @@
 #include "daybook/projection/internal/model_marks.h"
 #include "daybook/projection/internal/model_tables.h"
 #include "daybook/projection/internal/rebuilds.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -43,7 +44,8 @@ absl::Status Withdraw(const Engine& engine, const std::string& model) {
 
 absl::Status ChangeRequest(const ServiceParts& parts, Engine& engine, const http::Request& request) {
   const std::string model(request.PathParam("model"));
-  if (engine.models().External(model) == nullptr) DAYBOOK_RETURN_IF_ERROR(engine.models().Model(model).status());
+  if (projection::internal::RunnerAccess::External(engine.models(), model) == nullptr)
+    DAYBOOK_RETURN_IF_ERROR(engine.models().Model(model).status());
   if (request.method() == http::Method::kDelete) return Withdraw(engine, model);
   DAYBOOK_RETURN_IF_ERROR(engine.conflict());
   if (engine.models().ServedVersion(model) != model &&
@@ -211,7 +213,7 @@ void AddRebuildRoutes(const ServiceParts& parts, Engine& engine, http::Router& r
 void RequestExternalRebuilds(Engine& engine) {
   if (engine.directory().path.empty() || !engine.conflict().ok()) return;
   for (const std::string& model : engine.models().Names()) {
-    auto* const external = engine.models().External(model);
+    auto* const external = projection::internal::RunnerAccess::External(engine.models(), model);
     if (external == nullptr || !IsRequested(engine, model)) continue;
     external->RebuildAtStart([&engine, model] {
       Log(LogLevel::kInfo, "rebuilding a read model, as requested", {{"projection", model}});

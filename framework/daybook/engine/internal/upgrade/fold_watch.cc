@@ -13,6 +13,7 @@
 #include "daybook/engine/internal/startup/model_rebuilds.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/internal/rebuilds.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -124,7 +125,7 @@ absl::Status FoldWatch::CheckAllSnapshots(Pacer& pacer) {
 absl::Status FoldWatch::CheckExternalModels(Pacer& pacer) {
   absl::Status all;
   for (const std::string& model : engine_.models().Names()) {
-    auto* const external = engine_.models().External(model);
+    auto* const external = projection::internal::RunnerAccess::External(engine_.models(), model);
     if (external == nullptr) continue;
     bool has_compared = false;
     const auto compare = [&](const std::string& category) {
@@ -157,7 +158,7 @@ absl::Status FoldWatch::CheckExternal(const std::string& model, const std::strin
   }
   if (difference.empty()) return absl::OkStatus();
   if (!IsCorrected(category) && engine_.conflict().ok()) DAYBOOK_RETURN_IF_ERROR(CorrectStates(category, difference));
-  return engine_.models().External(model)->RebuildWrong(category, program_);
+  return projection::internal::RunnerAccess::External(engine_.models(), model)->RebuildWrong(category, program_);
 }
 
 FoldSample FoldWatch::SampleOf(const AggregatePart& aggregate, const std::vector<std::string>& models,
@@ -168,7 +169,7 @@ FoldSample FoldWatch::SampleOf(const AggregatePart& aggregate, const std::vector
   sample.skips = [this](const StreamId& stream) { return !engine_.CheckStream(stream).ok(); };
   sample.pause = [&pacer] { pacer.Pause(); };
   for (const std::string& model : models) {
-    const auto* const external = engine_.models().External(model);
+    const auto* const external = projection::internal::RunnerAccess::External(engine_.models(), model);
     const auto differs = [&, external, model](const StreamId& stream, const projection::internal::Refold& refold) {
       return external != nullptr ? external->HasOtherState(stream, refold)
                                  : HasOtherState(engine_, model, stream, *aggregate.fold.empty, refold);
@@ -207,7 +208,7 @@ absl::Status FoldWatch::CorrectStates(const std::string& category, const std::st
     EngineCore::Of(engine_).commander(category).ops()->CorrectFold(record.CorrectionOf(category));
   }));
   for (const std::string& model : models) {
-    auto* const external = engine_.models().External(model);
+    auto* const external = projection::internal::RunnerAccess::External(engine_.models(), model);
     const absl::Status marked = external == nullptr ? absl::OkStatus() : external->RebuildWrong(category, program_);
     if (marked.ok()) continue;
     // It finds the correction in the record.

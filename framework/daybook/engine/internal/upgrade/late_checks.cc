@@ -13,6 +13,7 @@
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/log_readers.h"
 #include "daybook/engine/internal/upgrade/upgrade_check.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -43,7 +44,9 @@ void LateChecks::Start() {
     tag_thread_ = daybook::internal::StartThread(
         "tag-repair", [this](const std::stop_token& stop) { folds_->RepairTagsAfterLookUps(stop); });
   }
-  const auto is_external = [this](const std::string& model) { return engine_.models().External(model) != nullptr; };
+  const auto is_external = [this](const std::string& model) {
+    return projection::internal::RunnerAccess::External(engine_.models(), model) != nullptr;
+  };
   const bool has_external = folds_ && !EngineCore::Of(engine_).has_external_events() &&
                             std::ranges::any_of(engine_.models().Names(), is_external);
   if (has_external) {

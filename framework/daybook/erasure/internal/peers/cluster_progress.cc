@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -53,7 +54,8 @@ absl::StatusOr<v1::ErasureReply> RespondTo(const v1::ErasureQuery& query, const 
   v1::ErasureReply reply;
   if (query.wants_progress()) {
     *reply.mutable_progress() = OwnProgress(log);
-    for (const auto& copy : host.copies()) reply.mutable_progress()->add_places(ReplaceInvalidUtf8(copy.place));
+    for (const auto& copy : app::internal::HostAccess(host).copies())
+      reply.mutable_progress()->add_places(ReplaceInvalidUtf8(copy.place));
   }
   if (!query.readers_of().empty()) DAYBOOK_RETURN_IF_ERROR(DescribeReaders(query, log, host, reply));
   for (const ErasureNote& erasure : query.rewrites_of()) {

@@ -7,6 +7,7 @@
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/projection/internal/model_marks.h"
+#include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::erasure::internal {
 namespace {
@@ -69,7 +70,8 @@ std::vector<std::string> LostErasures::ModelsOf(const Names& categories) const {
   if (models_ == nullptr) return names;
   const auto is_affected = [&](const std::string& category) { return categories.contains(category); };
   for (const app::internal::ModelPart& model : *models_) {
-    const bool runs = engine_.models().Model(model.name).ok() || engine_.models().External(model.name) != nullptr;
+    const bool runs = engine_.models().Model(model.name).ok() ||
+                      projection::internal::RunnerAccess::External(engine_.models(), model.name) != nullptr;
     const bool is_served = model.process.empty() && runs;
     if (is_served && std::ranges::any_of(model.categories, is_affected)) names.push_back(model.name);
   }
@@ -79,14 +81,16 @@ std::vector<std::string> LostErasures::ModelsOf(const Names& categories) const {
 Names LostErasures::ModelsOfStates() const {
   Names names;
   for (const std::string& name : engine_.models().Names()) {
-    if (engine_.models().External(name) != nullptr) continue;
+    if (projection::internal::RunnerAccess::External(engine_.models(), name) != nullptr) continue;
     if (projection::internal::HasStatesAsRows(engine_.read_models(), name)) names.insert(name);
   }
   return names;
 }
 
 void LostErasures::ReleaseApplied() {
-  const auto is_external = [this](const std::string& model) { return engine_.models().External(model) != nullptr; };
+  const auto is_external = [this](const std::string& model) {
+    return projection::internal::RunnerAccess::External(engine_.models(), model) != nullptr;
+  };
   for (auto next = streams_.begin(); next != streams_.end();) {
     const auto entry = next++;
     auto& [stream, lost] = *entry;
@@ -138,7 +142,7 @@ void LostErasures::Publish() {
     }
   }
   for (const std::string& model : ModelsOf(external)) {
-    if (engine_.models().External(model) != nullptr) next->models.insert(model);
+    if (projection::internal::RunnerAccess::External(engine_.models(), model) != nullptr) next->models.insert(model);
   }
   has_changed_ = false;
   {
@@ -165,7 +169,8 @@ bool LostErasures::AffectsEveryone() const {
   const std::shared_ptr<const Withheld> now = withheld();
   if (is_empty_ || now == nullptr) return false;
   const auto is_withheld = [&](const std::string& model) {
-    return now->models.contains(model) && engine_.models().External(model) == nullptr;
+    return now->models.contains(model) &&
+           projection::internal::RunnerAccess::External(engine_.models(), model) == nullptr;
   };
   return models_ == nullptr || std::ranges::any_of(engine_.models().ServedNames(), is_withheld);
 }

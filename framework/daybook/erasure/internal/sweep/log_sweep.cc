@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
@@ -270,7 +271,7 @@ absl::StatusOr<SweepEnd> SweepLog(const SweptLog& log, const SweepContext& conte
 }
 
 absl::Status PurgeStores(const SweepContext& context) {
-  for (const store::OpenStore& store : context.host.stores()) {
+  for (const store::OpenStore& store : app::internal::HostAccess(context.host).stores()) {
     if (store.events != nullptr && store::MovableLog::Of(*store.events) != nullptr) continue;
     context.set_activity(absl::StrCat("compacting ", store.folder));
     DAYBOOK_RETURN_IF_ERROR(store.events != nullptr ? store::internal::Purge(*store.events, context.stop)

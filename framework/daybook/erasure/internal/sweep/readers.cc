@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "daybook/app/internal/host_access.h"
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/store/internal/movable_log.h"
@@ -10,7 +11,7 @@ namespace daybook::erasure::internal {
 
 Readers::Readers(app::Engine& engine, app::Host& host, const ResumedModels* resumed)
     : engine_(engine), resumed_(resumed), readers_(app::internal::EngineCore::Of(engine).readers()) {
-  for (const app::internal::DataCopy& copy : host.copies()) {
+  for (const app::internal::DataCopy& copy : app::internal::HostAccess(host).copies()) {
     if (!copy.has_passed) continue;
     const auto published = [&engine, &copy](const app::internal::ErasingEvent& event) {
       const bool others_publish = store::IsRemote(app::internal::EngineCore::Of(engine).raw_log(event.place.partition));

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/dead_letter_box.h"
@@ -154,8 +155,8 @@ absl::StatusOr<std::vector<DataCopy>> CopiesOfEngine(app::Engine& engine, absl::
 }
 
 std::vector<DataCopy> CopiesOfHost(app::Host& host) {
-  std::vector<DataCopy> copies = host.copies();
-  for (const bus::DeadLetterBox* const box : host.dead_letters()) {
+  std::vector<DataCopy> copies = app::internal::HostAccess(host).copies();
+  for (const bus::DeadLetterBox* const box : app::internal::HostAccess(host).dead_letters()) {
     for (const auto& [place, count] : box->Counts()) {
       if (count == 0) continue;
       copies.push_back(FixedCopy(absl::StrCat(count, " dead letters in ", place), std::nullopt,

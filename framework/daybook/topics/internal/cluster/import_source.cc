@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "daybook/app/app.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -56,8 +57,9 @@ absl::StatusOr<std::map<std::string, std::size_t>> ReadKeptBranches(const std::s
 }
 
 const AggregatePart* AggregateOf(const App& app, std::string_view stream) {
-  const auto found = std::ranges::find(app.aggregates(), stream.substr(0, stream.find('/')), &AggregatePart::category);
-  return found == app.aggregates().end() ? nullptr : &*found;
+  const auto found = std::ranges::find(app::internal::PartsOf(app).aggregates, stream.substr(0, stream.find('/')),
+                                       &AggregatePart::category);
+  return found == app::internal::PartsOf(app).aggregates.end() ? nullptr : &*found;
 }
 
 // A decision chooses a pinned aggregate by its own partition, so after a split it chooses another.
@@ -137,7 +139,7 @@ absl::Status SyncDataDirectory(const std::string& data_dir) {
 }
 
 std::string UnplacedPartOf(const App& app) {
-  for (const AggregatePart& aggregate : app.aggregates()) {
+  for (const AggregatePart& aggregate : app::internal::PartsOf(app).aggregates) {
     if (aggregate.is_used_by_others && aggregate.placement.key_of == nullptr) return aggregate.category;
   }
   return "";
@@ -181,9 +183,11 @@ absl::StatusOr<cluster::ImportOptions> ImportSource::Prepare(const App& app, con
                                                              std::size_t partitions) {
   cluster::ImportOptions options;
   DAYBOOK_ASSIGN_OR_RETURN(options.kept_branches, ReadKeptBranches(settings.keep_branches));
-  DAYBOOK_ASSIGN_OR_RETURN(erasure_register, app::internal::CheckBeforeImport(app.parts(), stored.directory,
-                                                                              settings.accept_schema_changes));
-  if (partitions > 1 && std::ranges::any_of(app.aggregates(), &AggregatePart::is_used_by_others)) {
+  DAYBOOK_ASSIGN_OR_RETURN(
+      erasure_register,
+      app::internal::CheckBeforeImport(app::internal::PartsOf(app), stored.directory, settings.accept_schema_changes));
+  if (partitions > 1 &&
+      std::ranges::any_of(app::internal::PartsOf(app).aggregates, &AggregatePart::is_used_by_others)) {
     for (const auto* const log : readers)
       DAYBOOK_RETURN_IF_ERROR(CheckAtomicCommands(app, *log, settings.accept_schema_changes));
     if (const std::string unplaced = UnplacedPartOf(app); !unplaced.empty() && readers.size() == 1) {
@@ -200,7 +204,7 @@ absl::StatusOr<cluster::ImportOptions> ImportSource::Prepare(const App& app, con
   options.outcome_retention = settings.outcome_retention;
   if (fork.is_needed) options.fork_after = fork.parent;
   options.idle_processes = [this, &app, &settings] {
-    return IdleProcesses(app.parts(), readers, settings.data_dir + "/import-check");
+    return IdleProcesses(app::internal::PartsOf(app), readers, settings.data_dir + "/import-check");
   };
   return options;
 }

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/app/app.h"
 #include "daybook/app/internal/data_directory.h"
 #include "daybook/app/internal/schemas/schemas.h"
 #include "daybook/base/log.h"
@@ -68,7 +69,8 @@ absl::Status Relocate(const App& app, const app::Settings& settings, UncutReplic
                            cluster::internal::RelocateLogs(options, source.readers, partitions, open_stores));
   opened.clear();
   std::vector<const google::protobuf::FileDescriptor*> schemas;
-  for (const auto& one : app.aggregates()) schemas.insert(schemas.end(), one.schemas.begin(), one.schemas.end());
+  for (const auto& one : app::internal::PartsOf(app).aggregates)
+    schemas.insert(schemas.end(), one.schemas.begin(), one.schemas.end());
   app::KeepSchemas(settings.data_dir, schemas);
   std::filesystem::rename(unfinished, directory / store::internal::kEventsFolder, error);
   if (error) return failure();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "daybook/admin/internal/first_load.h"
+#include "daybook/app/internal/host_access.h"
 #include "daybook/app/internal/json/status_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
@@ -123,10 +124,11 @@ class CommandRole final : public app::Extension {
 
   void AddCopies(const TopicStages& stages, app::Host& host) const {
     const ServiceTopics& service = options_.stages.service;
-    if (options_.stages.consumes) AddCommandTopicCopies(bus_->admin(), service.command_topics, host.copies());
+    if (options_.stages.consumes)
+      AddCommandTopicCopies(bus_->admin(), service.command_topics, app::internal::HostAccess(host).copies());
     if (!options_.stages.publishes) return;
     const auto has_passed = [&stages](LogPlace place) { return stages.publishing()->HasPublished(place); };
-    AddPublishedCopies(bus_->admin(), service.routes, has_passed, host.copies());
+    AddPublishedCopies(bus_->admin(), service.routes, has_passed, app::internal::HostAccess(host).copies());
   }
 
   void WatchStages(const TopicStages& stages, app::Engine& engine, app::Host& host) const {
@@ -170,7 +172,7 @@ class CommandRole final : public app::Extension {
     WatchStages(stages, engine, host);
     AddCopies(stages, host);
     AddStageMetrics(stages, host.metrics());
-    AddStageStatus(stages, letters, host.status());
+    AddStageStatus(stages, letters, app::internal::HostAccess(host).status());
     return absl::OkStatus();
   }
 

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "daybook/app/internal/host_access.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/dead_letter_sender.h"
 #include "daybook/bus/internal/dead_letter_topics.h"
@@ -47,7 +48,7 @@ absl::Status ExposeTopics(const QueryRoleOptions& options, bus::Bus& bus, const 
   DAYBOOK_ASSIGN_OR_RETURN(auto followed, bus::DeadLetterTopics::Start(std::move(letters), bus));
   host.AddDeadLetters(host.Keep(std::move(followed)));
   for (const std::string& topic : options.events_topics) {
-    AddPublishedCopies(bus.admin(), {{.events_topic = topic}}, nullptr, host.copies());
+    AddPublishedCopies(bus.admin(), {{.events_topic = topic}}, nullptr, app::internal::HostAccess(host).copies());
   }
   return absl::OkStatus();
 }

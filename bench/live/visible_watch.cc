@@ -64,7 +64,7 @@ class Watcher {
       DAYBOOK_RETURN_IF_ERROR(WaitForLines(next - MonotonicNow()));
       if (MonotonicNow() < next) continue;  // lines came; their first question is asked with the next round
       next = MonotonicNow() + options_.step;
-      AskForAll();
+      RequestBarrier();
     }
     return std::move(seen_);
   }
@@ -98,7 +98,7 @@ class Watcher {
     return absl::OkStatus();
   }
 
-  void AskForAll() {
+  void RequestBarrier() {
     std::erase_if(open_, [this](Open& one) {
       ++one.questions;
       const bool is_there = api_.Get(one.path).find(one.token) != std::string::npos;

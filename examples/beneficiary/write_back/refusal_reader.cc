@@ -40,11 +40,11 @@ void RefusalReader::Find(const std::string& beneficiary, absl::Duration timeout,
   const auto& logs = engine_.partitions();
   auto* const log = logs[logs.size() == 1 ? 0 : partition->value()];
   // Both before it waits in line, so that the waits of several questions do not add up.
-  const std::uint64_t asked = log->AskForAll();
+  const std::uint64_t asked = log->RequestBarrier();
   const absl::Duration until = daybook::MonotonicNow() + timeout;
   reads_.Run([this, beneficiary, log, asked, until, done = std::move(done)](const absl::Status& admitted) mutable {
     if (!admitted.ok()) return done(admitted);
-    while (!log->HasArrived(asked)) {
+    while (!log->HasReachedBarrier(asked)) {
       if (daybook::MonotonicNow() >= until || ending_.WaitForNotificationWithTimeout(kLookEvery)) {
         return done(CopyIsBehind());
       }

@@ -4,10 +4,10 @@ daybook_module(app
   HEADERS admin_protection.h answers.h app.h caller.h embedded.h engine.h extension.h host.h json_calls.h local_only.h
           message_json.h pipeline.h ports.h query.h schedule.h settings.h ticks.h internal/admin_server.h
           internal/checkpoints.h internal/conditions.h internal/data_directory.h internal/data_wait.h
-          internal/declaration_checks.h internal/edge_settings.h internal/engine_hooks.h internal/erased_data.h internal/event_parts.h
-          internal/health_watch.h internal/history.h internal/identifiers.h internal/operation.h internal/query_part.h
-          internal/roles.h internal/service_parts.h internal/shared_log.h internal/write_head.h
-          internal/access/admission.h
+          internal/declaration_checks.h internal/edge_settings.h internal/engine_hooks.h internal/erased_data.h
+          internal/event_parts.h internal/health_watch.h internal/history.h internal/identifiers.h
+          internal/operation.h internal/query_part.h internal/roles.h internal/service_parts.h internal/shared_log.h
+          internal/write_head.h internal/access/admission.h
   SOURCES admin_protection.cc admin_settings.cc answers.cc caller.cc extension.cc json_calls.cc local_only.cc
           message_json.cc ports.cc schedule.cc settings.cc settings_for_tests.cc ticks.cc internal/admin_server.cc
           internal/build_id.cc internal/checkpoints.cc internal/conditions.cc internal/core_count.cc

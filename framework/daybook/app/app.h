@@ -369,7 +369,7 @@ App& App::Add(AggregateOptions options) {
     runner.RecogniseWith<A>(codec::EventCodec<typename A::Event>(upcasters));
   };
   part.open = [options = std::move(options)](runtime::Partition& partition) {
-    return std::make_unique<app::internal::CommanderOf<A>>(
+    return std::make_unique<app::internal::CommandHandlerOf<A>>(
         partition, typename runtime::Executor<A>::Options{options.snapshots, options.upcasters});
   };
   parts_.aggregates.push_back(std::move(part));
@@ -456,7 +456,7 @@ template <Aggregate A, class C>
 App& App::Command(http::Method method, std::string_view path) {
   static_assert(std::is_constructible_v<typename A::Command, const C&>, "the aggregate has no such command");
   parts_.commands.push_back({method, std::string(path), std::string(A::kCategory), &C::default_instance(),
-                             &app::internal::CommanderOf<A>::template ExecuteAs<C>});
+                             &app::internal::CommandHandlerOf<A>::template ExecuteAs<C>});
   parts_.NoteRoute(app::internal::ServiceParts::Route::kCommand);
   return *this;
 }

@@ -173,7 +173,7 @@ class EmbeddedApp {
   static app::internal::CommandPart PartOf() {
     static_assert(std::is_constructible_v<typename A::Command, const C&>, "the aggregate has no such command");
     return {http::Method::kPost, "", std::string(A::kCategory), &C::default_instance(),
-            &app::internal::CommanderOf<A>::template ExecuteAs<C>};
+            &app::internal::CommandHandlerOf<A>::template ExecuteAs<C>};
   }
   const app::internal::Api& api() const;
   absl::StatusOr<app::WriteResult> ExecuteMessage(const app::internal::CommandPart& part,

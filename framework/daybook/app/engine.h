@@ -148,7 +148,7 @@ class Engine {
   // Returns an aggregate's executor. Precondition (checked): the service has this aggregate.
   template <Aggregate A>
   runtime::Executor<A>& executor() {
-    return static_cast<internal::CommanderOf<A>&>(commander(A::kCategory)).executor();
+    return static_cast<internal::CommandHandlerOf<A>&>(command_handler(A::kCategory)).executor();
   }
   // Returns the router that dispatches any command of the service's aggregates by its type.
   const bus::CommandRouter& router() const;
@@ -167,7 +167,7 @@ class Engine {
   friend class internal::EngineCore;
 
   explicit Engine(std::unique_ptr<internal::EngineCore> core);
-  internal::Commander& commander(std::string_view category);
+  internal::CommandHandler& command_handler(std::string_view category);
 
   const std::unique_ptr<internal::EngineCore> core_;
 };

@@ -35,7 +35,7 @@ namespace app::internal {
 
 // The router takes commands from topics, listeners and other processes. None of them may forge a tick.
 template <>
-inline void CommanderOf<Ticks>::AddTo(bus::CommandRouter& /*router*/) {}
+inline void CommandHandlerOf<Ticks>::AddTo(bus::CommandRouter& /*router*/) {}
 
 // The category does not tell, because a service without schedules may have its own aggregate of that name.
 inline bool StoresTicks(const AggregatePart& part) { return part.fold.empty == &Ticks::State::default_instance(); }

@@ -1,13 +1,13 @@
 # The clustered engine: several instances of a service share one log, which Kafka keeps.
 daybook_module(cluster
   SOURCES internal/admission.cc internal/announced_address.cc internal/candidacy.cc internal/copier.cc
-          internal/copy_range.cc internal/duties.cc internal/fitness.cc internal/follower.cc internal/foresee.cc
-          internal/instance.cc internal/instance_copy.cc internal/joint_consumer.cc internal/journal_batch.cc
-          internal/journal_checks.cc internal/journal_commit_point.cc internal/journal_owner.cc
-          internal/journal_place.cc internal/journal_record.cc internal/journal_rules.cc internal/journal_survey.cc
-          internal/journal_topic.cc internal/journal_watch.cc internal/journal_writer.cc internal/known_terms.cc
-          internal/log_server.cc internal/member.cc internal/moving_copy.cc internal/moving_readers.cc
-          internal/moving_store.cc internal/owner_watch.cc internal/peer_logs.cc internal/peers.cc
+          internal/copy_range.cc internal/duties.cc internal/follower.cc internal/foresee.cc internal/instance.cc
+          internal/instance_copy.cc internal/joint_consumer.cc internal/journal_batch.cc internal/journal_checks.cc
+          internal/journal_commit_point.cc internal/journal_leader.cc internal/journal_place.cc
+          internal/journal_record.cc internal/journal_rules.cc internal/journal_survey.cc internal/journal_topic.cc
+          internal/journal_watch.cc internal/journal_writer.cc internal/known_terms.cc internal/leader_eligibility.cc
+          internal/leader_watch.cc internal/log_server.cc internal/member.cc internal/movable_replica.cc
+          internal/moving_readers.cc internal/moving_store.cc internal/peer_logs.cc internal/peers.cc
           internal/placement.cc internal/placer.cc internal/progress_watch.cc internal/read_sources.cc
           internal/redundancy.cc internal/replica.cc internal/replica_checks.cc internal/replica_guard.cc
           internal/replica_source.cc internal/spread.cc internal/watched_producer.cc
@@ -30,10 +30,10 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(cluster_test
     SOURCES tests/copy_range_test.cc tests/follower_test.cc tests/instance_copy_test.cc tests/instance_test.cc
             tests/joint_consumer_test.cc tests/journal_batch_test.cc tests/journal_commit_point_test.cc
-            tests/journal_import_test.cc tests/journal_owner_test.cc tests/journal_record_test.cc
-            tests/journal_rules_test.cc tests/journal_watch_test.cc tests/member_test.cc tests/moving_copy_test.cc
+            tests/journal_import_test.cc tests/journal_leader_test.cc tests/journal_record_test.cc
+            tests/journal_rules_test.cc tests/journal_watch_test.cc tests/member_test.cc tests/movable_replica_test.cc
             tests/process_simulation_test.cc tests/replica_tags_test.cc tests/simulated_journal.cc
-            tests/simulation_test.cc tests/announced_address_test.cc tests/fitness_test.cc tests/backup_support_test.cc
+            tests/simulation_test.cc tests/announced_address_test.cc tests/leader_eligibility_test.cc tests/backup_support_test.cc
             tests/peer_logs_test.cc
             tests/placement_test.cc tests/placer_test.cc tests/spread_test.cc
     DEPS daybook::cluster_data daybook::process daybook::testing daybook::testing_bus daybook_test_proto

@@ -9,7 +9,7 @@ daybook_add_protos(daybook_forwarding_proto GRPC ROOT ${PROJECT_SOURCE_DIR}/prot
 daybook_module(forwarding
   SOURCES internal/channel.cc internal/command_links.cc internal/command_server.cc internal/copy_reading.cc
           internal/folder_copy.cc internal/folder_service.cc internal/log_name.cc internal/page_writer.cc
-          internal/protocol.cc internal/remote_copy.cc internal/secret_check.cc internal/wire.cc
+          internal/protocol.cc internal/remote_event_store.cc internal/secret_check.cc internal/wire.cc
           $<TARGET_OBJECTS:daybook_forwarding_proto>
   PUBLIC daybook::bus_runtime daybook::runtime
   PRIVATE daybook::grpc gRPC::grpc++ protobuf::libprotobuf absl::synchronization)

@@ -7,15 +7,15 @@ daybook_module(process
   SOURCES call.cc internal/advance.cc internal/pending_work.cc internal/process_runner.cc internal/process_status.cc
           internal/refusals.cc internal/todo.cc internal/upcast_input.cc internal/outbox/outbox_handovers.cc
           internal/outbox/outbox_holds.cc internal/outbox/outbox_lane.cc internal/outbox/outbox_process.cc
-          internal/outbox/outbox_reader.cc internal/runner/agenda.cc internal/runner/call_desk.cc
-          internal/runner/call_queue.cc internal/runner/catch_up.cc internal/runner/clock_watch.cc
-          internal/runner/deadline_timers.cc internal/runner/due_deadlines.cc internal/runner/failure_report.cc
-          internal/runner/held_work.cc internal/runner/inline_steps.cc internal/runner/list_front.cc
-          internal/runner/list_news.cc internal/runner/missing_logs.cc internal/runner/overdue.cc
-          internal/runner/own_processes.cc internal/runner/process_progress.cc internal/runner/runner_access.cc
-          internal/runner/runner_calls.cc internal/runner/runner_kept.cc internal/runner/runner_outboxes.cc
-          internal/runner/step_chain.cc internal/runner/todo_scopes.cc internal/runner/took_effect.cc
-          internal/runner/trace_of.cc internal/saga/derived_data.cc internal/saga/saga_commands.cc
+          internal/outbox/outbox_reader.cc internal/runner/call_limiter.cc internal/runner/call_queue.cc
+          internal/runner/catch_up.cc internal/runner/clock_watch.cc internal/runner/deadline_timers.cc
+          internal/runner/due_deadlines.cc internal/runner/failure_report.cc internal/runner/held_work.cc
+          internal/runner/inline_steps.cc internal/runner/list_front.cc internal/runner/list_news.cc
+          internal/runner/missing_logs.cc internal/runner/overdue.cc internal/runner/own_processes.cc
+          internal/runner/process_progress.cc internal/runner/runner_access.cc internal/runner/runner_calls.cc
+          internal/runner/runner_kept.cc internal/runner/runner_outboxes.cc internal/runner/step_chain.cc
+          internal/runner/todo_scopes.cc internal/runner/took_effect.cc internal/runner/trace_of.cc
+          internal/runner/work_queue.cc internal/saga/derived_data.cc internal/saga/saga_commands.cc
           internal/saga/saga_machine.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::projection daybook::proto daybook::runtime
   PRIVATE absl::synchronization)

@@ -3,7 +3,7 @@ daybook_module(runtime
           internal/commit_point.h internal/input_progress.h internal/load_state.h internal/placement.h
           internal/replayer.h internal/stored_tags.h
   SOURCES command_batch.cc partition.cc internal/aggregate_ops.cc internal/answer.cc internal/answerer.cc
-          internal/cached_parts.cc internal/command_carrier.cc internal/command_source.cc internal/committer.cc
+          internal/cached_parts.cc internal/command_source.cc internal/command_transport.cc internal/committer.cc
           internal/decider.cc internal/find_outcome.cc internal/follow_ups.cc internal/forwarding_partition.cc
           internal/last_recorded_at.cc internal/load_state.cc internal/moving_partition.cc internal/noted_processes.cc
           internal/nul_check.cc internal/outbox_cursors.cc internal/outcome_codec.cc internal/partition_set.cc

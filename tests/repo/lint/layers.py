@@ -196,7 +196,7 @@ RELEASED_INTERNAL_MEMBERS = {
     "daybook/bus/internal/event_publisher.h": ["StartAs"],
     "daybook/cluster/internal/instance.h": ["respond", "RequestPause", "WatchTodoLists", "NameLog", "Ask"],
     "daybook/cluster/internal/moving_store.h": [
-        "Peers", "Connect", "AskPeerForAll", "HasArrivedAtPeer", "FindIndex", "is_being_replayed",
+        "Peers", "Connect", "RequestPeerBarrier", "HasReachedPeerBarrier", "FindIndex", "is_being_replayed",
     ],
     "daybook/core/context.h": ["parts"],
     "daybook/forwarding/internal/command_links.h": ["name_log", "Describe", "ExchangeReports", "Fetch", "Ask", "Reconnect"],

@@ -97,7 +97,7 @@ TEST_F(RefusalAccessTest, IsForWhoMayReadThePresentClient) {
 }
 
 // The log of an instance in a cluster, whose copy is behind for as long as the test says so.
-class LaggingLog final : public app::SharedLog, public runtime::SharedPartition, public runtime::CommandCarrier {
+class LaggingLog final : public app::SharedLog, public runtime::SharedPartition, public runtime::CommandTransport {
  public:
   explicit LaggingLog(std::shared_ptr<std::atomic<bool>> is_behind) : is_behind_(std::move(is_behind)) {}
 
@@ -116,8 +116,8 @@ class LaggingLog final : public app::SharedLog, public runtime::SharedPartition,
   }
 
   runtime::Owner owner() const override { return {.term = daybook::Uuid(), .address = "", .is_here = true}; }
-  std::uint64_t AskForAll() override { return 1; }
-  bool HasArrived(std::uint64_t) const override { return !*is_behind_; }
+  std::uint64_t RequestBarrier() override { return 1; }
+  bool HasReachedBarrier(std::uint64_t) const override { return !*is_behind_; }
 
   void Execute(const std::string&, runtime::CommandMessage, runtime::OutcomeHandler done) override {
     done(absl::InternalError("there is no other instance"));

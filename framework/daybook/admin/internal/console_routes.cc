@@ -40,7 +40,7 @@ absl::StatusOr<std::unique_ptr<Message>> ShownState(const ServiceParts& parts, E
   DAYBOOK_ASSIGN_OR_RETURN(const bool is_filtered, EngineCore::Of(engine).HidesValuesOf(stream));
   const auto aggregate = std::ranges::find(parts.aggregates, stream.category(), &AggregatePart::category);
   if (!is_filtered || aggregate == parts.aggregates.end())
-    return EngineCore::Of(engine).commander(stream.category()).Load(stream.key());
+    return EngineCore::Of(engine).command_handler(stream.category()).Load(stream.key());
   std::unique_ptr<Message> state(aggregate->fold.empty->New());
   for (const auto events = engine.store().ReadStream(stream, Revision(1), store::Direction::kForwards);;) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, events->Next());
@@ -52,7 +52,7 @@ absl::StatusOr<std::unique_ptr<Message>> ShownState(const ServiceParts& parts, E
 // A partner can still know the values after a sweep, so a saga's own record of its erasures counts too.
 bool IsErasedProcess(Engine& engine, const StreamId& instance) {
   if (EngineCore::Of(engine).HidesValuesOf(instance).value_or(true)) return true;
-  const auto state = EngineCore::Of(engine).commander(instance.category()).Load(instance.key());
+  const auto state = EngineCore::Of(engine).command_handler(instance.category()).Load(instance.key());
   return !state.ok() || dynamic_cast<const v1::ProcessState&>(**state).erasures_size() > 0;
 }
 

@@ -60,7 +60,7 @@ class OutboxLetterBox final : public bus::DeadLetterBox {
     const auto row = rows.find(std::string(id));
     if (row == rows.end()) return bus::NoSuchLetter(id);
     DAYBOOK_ASSIGN_OR_RETURN(const auto state,
-                             EngineCore::Of(engine_).commander(category_).Load(row->second.process_key()));
+                             EngineCore::Of(engine_).command_handler(category_).Load(row->second.process_key()));
     for (const v1::OutboxLetter& letter : dynamic_cast<const v1::ProcessState&>(*state).letters()) {
       if (OutboxLetterId(letter) != id) continue;
       bus::DeadLetterContent content;

@@ -422,7 +422,8 @@ class ProcessRoutes {
 
 void AddRunningProcesses(Engine& engine, console::internal::Source& source) {
   source.load_process = [&engine](const StreamId& stream) -> absl::StatusOr<v1::ProcessState> {
-    DAYBOOK_ASSIGN_OR_RETURN(const auto state, EngineCore::Of(engine).commander(stream.category()).Load(stream.key()));
+    DAYBOOK_ASSIGN_OR_RETURN(const auto state,
+                             EngineCore::Of(engine).command_handler(stream.category()).Load(stream.key()));
     return dynamic_cast<const v1::ProcessState&>(*state);
   };
   source.failures = [&engine](std::string_view category, std::string_view first_key, std::size_t instances_max) {

@@ -45,7 +45,8 @@ absl::StatusOr<Revision> ReadableHead(Engine& engine, const StreamId& stream, co
   if (!condition.ReadsAll()) {
     if (!stream.IsValid()) return Denied();
     // The state is loaded after the head, so a former owner never gets the next owner's events.
-    DAYBOOK_ASSIGN_OR_RETURN(const auto state, EngineCore::Of(engine).commander(stream.category()).Load(stream.key()));
+    DAYBOOK_ASSIGN_OR_RETURN(const auto state,
+                             EngineCore::Of(engine).command_handler(stream.category()).Load(stream.key()));
     DAYBOOK_RETURN_IF_ERROR(condition.CheckState(stream.key(), *state));
   }
   if (head.revision == Revision()) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");

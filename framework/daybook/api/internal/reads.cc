@@ -105,7 +105,7 @@ bool IsRevisionOf(Engine& engine, const StreamId& stream, const Message& row) {
 bool MayShowStream(Engine& engine, const std::string& model, const StreamId& stream, ExternalSnapshot external,
                    absl::FunctionRef<bool(const Message&)> admits) {
   const absl::StatusOr<std::unique_ptr<Message>> state =
-      EngineCore::Of(engine).commander(stream.category()).Load(stream.key());
+      EngineCore::Of(engine).command_handler(stream.category()).Load(stream.key());
   if (!state.ok()) return true;
   Message& row = **state;
   const FieldDescriptor* const id = OwnerFieldOf(*row.GetDescriptor(), std::string(kKeyField));

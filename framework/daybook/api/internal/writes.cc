@@ -30,7 +30,7 @@ PipelineAccess::Submit SubmitCopies(const CommandPart& part, std::shared_ptr<con
           Engine& engine, std::string_view id, runtime::CommandOptions&& options, runtime::OutcomeHandler&& decided) {
         const std::unique_ptr<Message> copy(command->New());
         copy->CopyFrom(*command);
-        part.execute(EngineCore::Of(engine).commander(part.category), id, *copy, std::move(options), guard,
+        part.execute(EngineCore::Of(engine).command_handler(part.category), id, *copy, std::move(options), guard,
                      std::move(decided));
       };
 }
@@ -62,7 +62,7 @@ void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&&
   const CommandPart& part = *request.part;
   const auto submit_once = [&](Engine& engine, std::string_view id, runtime::CommandOptions&& options,
                                runtime::OutcomeHandler&& decided) {
-    part.execute(EngineCore::Of(engine).commander(part.category), id, *request.command, std::move(options),
+    part.execute(EngineCore::Of(engine).command_handler(part.category), id, *request.command, std::move(options),
                  *std::move(guard), std::move(decided));
   };
   PipelineAccess::Submit submit = std::ref(submit_once);

@@ -59,12 +59,12 @@ using google::protobuf::Message;
 using StateGuard = std::function<absl::Status(const Message& state)>;
 
 // One aggregate on a running partition. Thread safety: every method from any thread.
-class Commander {
+class CommandHandler {
  public:
-  virtual ~Commander() = default;
+  virtual ~CommandHandler() = default;
 
   // `command` is of a type that the aggregate decides. It is moved from.
-  using Execute = void (*)(Commander&, std::string_view key, Message& command, runtime::CommandOptions&& options,
+  using Execute = void (*)(CommandHandler&, std::string_view key, Message& command, runtime::CommandOptions&& options,
                            StateGuard guard, runtime::OutcomeHandler done);
 
   // Makes the router pass the aggregate's commands to it.
@@ -77,17 +77,17 @@ class Commander {
 };
 
 template <Aggregate A>
-class CommanderOf final : public Commander {
+class CommandHandlerOf final : public CommandHandler {
  public:
-  CommanderOf(runtime::Partition& partition, typename runtime::Executor<A>::Options options)
+  CommandHandlerOf(runtime::Partition& partition, typename runtime::Executor<A>::Options options)
       : ops_(
             partition.Register(std::make_unique<runtime::internal::TypedOps<A>>(options.snapshots, options.upcasters))),
         executor_(partition, std::move(options)) {}
 
   template <class C>
-  static void ExecuteAs(Commander& commander, std::string_view key, Message& command, runtime::CommandOptions&& options,
-                        StateGuard guard, runtime::OutcomeHandler done) {
-    runtime::Executor<A>& executor = static_cast<CommanderOf&>(commander).executor_;
+  static void ExecuteAs(CommandHandler& command_handler, std::string_view key, Message& command,
+                        runtime::CommandOptions&& options, StateGuard guard, runtime::OutcomeHandler done) {
+    runtime::Executor<A>& executor = static_cast<CommandHandlerOf&>(command_handler).executor_;
     executor.ExecuteGuarded(key, std::move(static_cast<C&>(command)), std::move(options), std::move(guard),
                             std::move(done));
   }
@@ -172,7 +172,7 @@ struct AggregatePart {
   absl::Status mistake;                         // in the upcasters
   std::optional<runtime::TaggedCategory> tags;  // of its events, if they have some
   runtime::Placement placement;
-  std::function<std::unique_ptr<Commander>(runtime::Partition&)> open;
+  std::function<std::unique_ptr<CommandHandler>(runtime::Partition&)> open;
   std::function<void(projection::ProjectionRunner&)> recognise;
   decltype(process::internal::StepCode::new_slots) process_inputs = nullptr;  // set if it is a process manager
   std::vector<std::string> command_types = {};
@@ -186,7 +186,7 @@ struct CommandPart {
   std::string path;
   std::string category;
   const Message* type;  // the default instance
-  Commander::Execute execute;
+  CommandHandler::Execute execute;
   std::vector<std::string> roles = {};
   std::vector<rules::CallerRule> caller_rules = {};
   bool is_unprotected = false;

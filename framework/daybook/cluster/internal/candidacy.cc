@@ -22,14 +22,14 @@ constexpr absl::Duration kJoinAgain = absl::Seconds(5);
 }  // namespace
 
 Candidacy::Candidacy(Options options)
-    : options_(std::move(options)), fitness_(options_.group.name, options_.group.session_timeout) {}
+    : options_(std::move(options)), eligibility_(options_.group.name, options_.group.session_timeout) {}
 
 absl::Status Candidacy::Start() {
   ListMembers();
   const absl::Duration until = MonotonicNow() + kAdmissionWait;
   while (true) {
     Observe(absl::ZeroDuration());
-    if (fitness_.standing() == Fitness::Standing::kMember || MonotonicNow() >= until) break;
+    if (eligibility_.standing() == LeaderEligibility::Standing::kMember || MonotonicNow() >= until) break;
     options_.peers.PollNow();
     daybook::internal::Sleep(kAdmissionPoll);
   }
@@ -60,7 +60,7 @@ bool Candidacy::NeedsMembers(const PeerStates& peers) const {
     return peer.second.is_unreachable() || (peer.second.report && !peer.second.report->unreachable().empty());
   };
   const bool is_listed_once = !members_ || members_->count(options_.group.name) == 1;
-  const bool is_calm = fitness_.standing() == Fitness::Standing::kMember && is_listed_once &&
+  const bool is_calm = eligibility_.standing() == LeaderEligibility::Standing::kMember && is_listed_once &&
                        std::ranges::none_of(peers, has_broken_link);
   return MonotonicNow() - listed_at_ >= (is_calm ? kListWhileCalm : options_.peers.interval());
 }
@@ -97,11 +97,11 @@ void Candidacy::Observe(absl::Duration elapsed) {
     seen.journal.Update(
         absl::UnavailableError(absl::StrCat("it cannot reach Kafka (", known.copy.connection.message(), ")")));
   }
-  fitness_.Observe(seen, elapsed);
+  eligibility_.Observe(seen, elapsed);
 
   v1::PeerReport report;
   report.set_address(options_.group.name);
-  report.set_can_lead(fitness_.can_lead() && health().ok());
+  report.set_can_lead(eligibility_.can_lead() && health().ok());
   report.set_is_isolated(!isolation().ok());
   report.set_journal_checks(contact.checks);
   report.mutable_next_offsets()->Add(seen.next_offsets.begin(), seen.next_offsets.end());
@@ -111,21 +111,21 @@ void Candidacy::Observe(absl::Duration elapsed) {
 
 void Candidacy::PublishIsolation() {
   absl::Status isolation;
-  if (fitness_.standing() != Fitness::Standing::kMember) {
-    isolation = WithReason(absl::UnavailableError(fitness_.cause()), "INSTANCE_ISOLATED");
+  if (eligibility_.standing() != LeaderEligibility::Standing::kMember) {
+    isolation = WithReason(absl::UnavailableError(eligibility_.cause()), "INSTANCE_ISOLATED");
   }
-  if (fitness_.standing() != Fitness::Standing::kNew) options_.on_resignation(isolation);
+  if (eligibility_.standing() != LeaderEligibility::Standing::kNew) options_.on_resignation(isolation);
   const absl::MutexLock lock(&mu_);
   if (std::exchange(isolation_, isolation).ok() == isolation.ok()) return;
   if (isolation.ok()) return Log(LogLevel::kInfo, "this instance is no longer isolated, and joins the group");
   Log(LogLevel::kWarning, "this instance is isolated, and leaves the partitions to the others until the cause ends",
-      {{"cause", fitness_.cause()}});
+      {{"cause", eligibility_.cause()}});
 }
 
 absl::Status Candidacy::Apply() {
   PublishIsolation();  // first, because leaving can take seconds
   const std::shared_ptr<Member> before = member();
-  if ((fitness_.standing() == Fitness::Standing::kMember) == (before != nullptr)) return absl::OkStatus();
+  if ((eligibility_.standing() == LeaderEligibility::Standing::kMember) == (before != nullptr)) return absl::OkStatus();
   if (before != nullptr) {
     const absl::MutexLock lock(&mu_);
     member_.reset();

@@ -16,9 +16,9 @@
 #include "absl/time/time.h"
 #include "daybook/bus/internal/admin.h"
 #include "daybook/bus/internal/membership.h"
-#include "daybook/cluster/internal/fitness.h"
 #include "daybook/cluster/internal/hosted_partition.h"
 #include "daybook/cluster/internal/journal_watch.h"
+#include "daybook/cluster/internal/leader_eligibility.h"
 #include "daybook/cluster/internal/member.h"
 #include "daybook/cluster/internal/peers.h"
 #include "daybook/cluster/internal/watched_producer.h"
@@ -26,7 +26,7 @@
 namespace daybook::cluster::internal {
 
 // Keeps an instance in the journal's group for as long as it would be a useful leader. It observes the instance, lets
-// Fitness decide, and joins or leaves.
+// LeaderEligibility decide, and joins or leaves.
 //
 // Thread safety: Start from one thread, then every method from any thread.
 class Candidacy {
@@ -63,14 +63,14 @@ class Candidacy {
   bool NeedsMembers(const PeerStates& peers) const;
   void ListMembers();
   void PublishIsolation();
-  // Joins or leaves, as Fitness has decided.
+  // Joins or leaves, as LeaderEligibility has decided.
   absl::Status Apply();
   std::shared_ptr<Member> member() const;
 
   const Options options_;
 
   // Used by Start, and then by the thread.
-  Fitness fitness_;
+  LeaderEligibility eligibility_;
   std::optional<std::multiset<std::string>> members_;
   absl::Duration listed_at_;
   bool has_warned_of_listing_ = false;

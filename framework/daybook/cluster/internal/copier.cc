@@ -14,7 +14,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/journal_checks.h"
-#include "daybook/cluster/internal/journal_owner.h"
+#include "daybook/cluster/internal/journal_leader.h"
 #include "daybook/cluster/internal/known_terms.h"
 #include "daybook/store/internal/data_layout.h"
 

@@ -65,8 +65,8 @@ class GatedPartition final : public runtime::Partition {
   void Stop(absl::Duration grace) override { open_->Stop(grace); }
   runtime::PartitionStats stats() const override { return open_->stats(); }
   std::uint64_t term() const override { return open_->term(); }
-  std::uint64_t AskForAll() override { return open_->AskForAll(); }
-  bool HasArrived(std::uint64_t asked) const override { return open_->HasArrived(asked); }
+  std::uint64_t RequestBarrier() override { return open_->RequestBarrier(); }
+  bool HasReachedBarrier(std::uint64_t asked) const override { return open_->HasReachedBarrier(asked); }
   absl::Status AtEachTerm(Prepare prepare) override { return open_->AtEachTerm(std::move(prepare)); }
   store::EventStore& store() override { return open_->store(); }
   const runtime::PartitionOptions& options() const override { return open_->options(); }

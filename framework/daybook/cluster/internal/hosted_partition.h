@@ -29,7 +29,7 @@ struct PartitionState {
   absl::Status damage = {};  // OK, or why the local replica does not count until it has been replaced
 };
 
-// A partition on an instance: a Replica, or a MovingCopy, which has one at times.
+// A partition on an instance: a Replica, or a MovableReplica, which has one at times.
 //
 // Thread safety: every method from any thread.
 class HostedPartition : public runtime::SharedPartition {

@@ -19,7 +19,7 @@
 #include "daybook/cluster/internal/instance_access.h"
 #include "daybook/cluster/internal/joint_consumer.h"
 #include "daybook/cluster/internal/journal_checks.h"
-#include "daybook/cluster/internal/journal_owner.h"
+#include "daybook/cluster/internal/journal_leader.h"
 #include "daybook/cluster/internal/journal_survey.h"
 #include "daybook/cluster/internal/journal_watch.h"
 #include "daybook/cluster/internal/known_terms.h"
@@ -33,7 +33,7 @@
 #include "daybook/cluster/internal/replica_guard.h"
 #include "daybook/cluster/internal/replica_source.h"
 #include "daybook/cluster/internal/watched_producer.h"
-#include "daybook/forwarding/internal/remote_copy.h"
+#include "daybook/forwarding/internal/remote_event_store.h"
 #include "daybook/runtime/internal/forwarding_partition.h"
 #include "daybook/runtime/internal/partition_set.h"
 
@@ -77,14 +77,14 @@ absl::Status CheckComplete(bus::Bus& bus, const std::string& topic, std::size_t 
 }
 
 // It is kept by a store, which may outlive the bus. So it must not keep the watch, which reads from the bus.
-forwarding::CopyPlace PlaceOfOwner(const std::weak_ptr<OwnerWatch>& owners, PartitionId partition) {
+forwarding::CopyPlace PlaceOfOwner(const std::weak_ptr<LeaderWatch>& owners, PartitionId partition) {
   forwarding::CopyPlace place;
   place.address = [owners, partition] {
-    const std::shared_ptr<OwnerWatch> watch = owners.lock();
+    const std::shared_ptr<LeaderWatch> watch = owners.lock();
     return watch == nullptr ? std::string() : watch->TermOf(partition).address;
   };
   place.is_wrong = [owners, partition] {
-    if (const std::shared_ptr<OwnerWatch> watch = owners.lock()) watch->Doubt(partition);
+    if (const std::shared_ptr<LeaderWatch> watch = owners.lock()) watch->Doubt(partition);
   };
   return place;
 }
@@ -97,9 +97,10 @@ runtime::internal::WorkProgress ProgressOfCommits(HostedPartition& hosted) {
 }
 
 // Looks for another owner when the present one does not carry out a command.
-class DoubtingCarrier final : public runtime::CommandCarrier {
+class LeaderRefreshingTransport final : public runtime::CommandTransport {
  public:
-  DoubtingCarrier(runtime::CommandCarrier& links, std::shared_ptr<OwnerWatch> owners, PartitionId partition)
+  LeaderRefreshingTransport(runtime::CommandTransport& links, std::shared_ptr<LeaderWatch> owners,
+                            PartitionId partition)
       : links_(links), owners_(std::move(owners)), partition_(partition) {}
   void Execute(const std::string& address, runtime::CommandMessage command, runtime::OutcomeHandler done) override {
     links_.Execute(address, std::move(command),
@@ -111,8 +112,8 @@ class DoubtingCarrier final : public runtime::CommandCarrier {
   }
 
  private:
-  runtime::CommandCarrier& links_;
-  const std::shared_ptr<OwnerWatch> owners_;
+  runtime::CommandTransport& links_;
+  const std::shared_ptr<LeaderWatch> owners_;
   const PartitionId partition_;
 };
 
@@ -144,7 +145,7 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
   }
   DAYBOOK_RETURN_IF_ERROR(instance->OpenReplicas(stores));
   DAYBOOK_RETURN_IF_ERROR(
-      instance->JoinPartitions(std::vector<runtime::CommandCarrier*>(stores.size(), instance->links_.get())));
+      instance->JoinPartitions(std::vector<runtime::CommandTransport*>(stores.size(), instance->links_.get())));
   DAYBOOK_RETURN_IF_ERROR(instance->WatchJournal());
   DAYBOOK_RETURN_IF_ERROR(Annotate(instance->CatchUp(), options.journal));
   for (const Replica* const replica : instance->replicas_) {
@@ -168,13 +169,13 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
   for (std::size_t i = 0; i < stores.size(); ++i) stores[i]->KeepInputs(history[i]);
   for (auto& inputs : history) instance->history_.push_back(internal::EncodeHistory(std::move(inputs)));
   DAYBOOK_RETURN_IF_ERROR(instance->OpenMovingCopies(stores));
-  std::vector<runtime::CommandCarrier*> carriers;
+  std::vector<runtime::CommandTransport*> transports;
   for (std::size_t i = 0; i < stores.size(); ++i) {
-    instance->carriers_.push_back(std::make_unique<DoubtingCarrier>(*instance->links_, instance->owners_,
-                                                                    PartitionId(static_cast<std::uint32_t>(i))));
-    carriers.push_back(instance->carriers_.back().get());
+    instance->transports_.push_back(std::make_unique<LeaderRefreshingTransport>(
+        *instance->links_, instance->owners_, PartitionId(static_cast<std::uint32_t>(i))));
+    transports.push_back(instance->transports_.back().get());
   }
-  DAYBOOK_RETURN_IF_ERROR(instance->JoinPartitions(carriers));
+  DAYBOOK_RETURN_IF_ERROR(instance->JoinPartitions(transports));
   DAYBOOK_RETURN_IF_ERROR(instance->WatchJournal());
   return instance;
 }
@@ -196,11 +197,11 @@ absl::Status Instance::Connect(bus::Bus& bus) {
   return absl::OkStatus();
 }
 
-absl::Status Instance::JoinPartitions(const std::vector<runtime::CommandCarrier*>& carriers) {
+absl::Status Instance::JoinPartitions(const std::vector<runtime::CommandTransport*>& transports) {
   std::vector<std::unique_ptr<runtime::Partition>> parts;
   for (std::size_t i = 0; i < hosted_.size(); ++i) {
     auto gate = std::make_unique<internal::GatedPartition>(
-        std::make_unique<runtime::ForwardingPartition>(hosted_[i]->partition(), *hosted_[i], *carriers[i]));
+        std::make_unique<runtime::ForwardingPartition>(hosted_[i]->partition(), *hosted_[i], *transports[i]));
     gates_.push_back(gate.get());
     parts.push_back(std::move(gate));
   }
@@ -269,7 +270,7 @@ absl::Status Instance::CheckStoredCopies(std::size_t partitions) {
 }
 
 absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores) {
-  DAYBOOK_ASSIGN_OR_RETURN(owners_, OwnerWatch::Start(*bus_, options_.journal, stores.size()));
+  DAYBOOK_ASSIGN_OR_RETURN(owners_, LeaderWatch::Start(*bus_, options_.journal, stores.size()));
   const auto name_log = [terms = terms_](v1::LogName& name) { terms->Name(name); };
   DAYBOOK_ASSIGN_OR_RETURN(
       remote_, forwarding::CommandLinks::Open({.tls = options_.tls, .name_log = name_log, .secret = options_.secret}));
@@ -281,7 +282,7 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
   moving_stores_ = stores;
   for (std::size_t i = 0; i < stores.size(); ++i) {
     const PartitionId partition(static_cast<std::uint32_t>(i));
-    MovingCopyOptions options;
+    MovableReplicaOptions options;
     options.replica = OptionsOf(partition, stores.size());
     options.replica.follower.queue_bytes_max = kQueueBytes;
     options.replica.follower.broker_timeout = kBrokerTimeout;
@@ -299,9 +300,9 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
     };
     options.check_room = [this, partition] { return guard_->source().CheckRoomLeft(partition); };
     options.elsewhere =
-        std::make_shared<forwarding::RemoteCopy>(remote_, partition, peer_logs_->ResponsiveLeader(partition));
+        std::make_shared<forwarding::RemoteEventStore>(remote_, partition, peer_logs_->ResponsiveLeader(partition));
     stores[i]->Connect({peer_logs_, partition, options.elsewhere.get(), options_.folders.has});
-    hosted_.push_back(std::make_unique<MovingCopy>(std::move(options), *bus_, *producer_, owners_, *stores[i]));
+    hosted_.push_back(std::make_unique<MovableReplica>(std::move(options), *bus_, *producer_, owners_, *stores[i]));
   }
   return absl::OkStatus();
 }
@@ -318,11 +319,11 @@ forwarding::MakeFolder::result_type Instance::OfferReplica(PartitionId partition
 absl::Status Instance::CatchUp() {
   const absl::Duration until = MonotonicNow() + options_.catch_up_timeout;
   for (Replica* const replica : replicas_) {
-    const std::uint64_t asked = replica->AskForAll();
+    const std::uint64_t asked = replica->RequestBarrier();
     while (true) {
       const absl::Duration left = until - MonotonicNow();
       const absl::Status read = replica->CatchUp(std::min(left, kLogEvery));
-      if (read.ok() || replica->HasArrived(asked)) break;
+      if (read.ok() || replica->HasReachedBarrier(asked)) break;
       if (const std::string loss = watch_->findings().loss; !loss.empty()) return DescribeLoss(loss);
       if (!absl::IsDeadlineExceeded(read) || left <= kLogEvery) return read;
       std::uint64_t lag = 0;
@@ -547,7 +548,7 @@ void Instance::WatchTodoLists(std::function<std::vector<std::string>()> stopped)
 absl::Status Instance::move_error() const {
   for (std::size_t i = 0; i < moving_stores_.size(); ++i) {
     DAYBOOK_RETURN_IF_ERROR(
-        Annotate(static_cast<const MovingCopy&>(*hosted_[i]).move_error(), absl::StrCat("partition ", i)));
+        Annotate(static_cast<const MovableReplica&>(*hosted_[i]).move_error(), absl::StrCat("partition ", i)));
   }
   return guard_->repair_error();
 }

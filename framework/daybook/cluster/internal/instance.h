@@ -23,16 +23,16 @@
 #include "daybook/bus/internal/command_router.h"
 #include "daybook/cluster/internal/follower.h"
 #include "daybook/cluster/internal/hosted_partition.h"
+#include "daybook/cluster/internal/leader_watch.h"
 #include "daybook/cluster/internal/member.h"
-#include "daybook/cluster/internal/moving_copy.h"
+#include "daybook/cluster/internal/movable_replica.h"
 #include "daybook/cluster/internal/moving_store.h"
-#include "daybook/cluster/internal/owner_watch.h"
 #include "daybook/cluster/internal/replica.h"
 #include "daybook/forwarding/internal/command_links.h"
 #include "daybook/forwarding/internal/command_server.h"
 #include "daybook/forwarding/internal/copy_state.h"
 #include "daybook/forwarding/internal/folder_copy.h"
-#include "daybook/runtime/internal/command_carrier.h"
+#include "daybook/runtime/internal/command_transport.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 
@@ -229,7 +229,7 @@ class Instance {
   absl::Status CheckStoredCopies(std::size_t partitions);
   absl::Status OpenMovingCopies(const std::vector<MovingStore*>& stores);
   // Takes commands for the hosted partitions, by their numbers.
-  absl::Status JoinPartitions(const std::vector<runtime::CommandCarrier*>& carriers);
+  absl::Status JoinPartitions(const std::vector<runtime::CommandTransport*>& transports);
   forwarding::MakeFolder::result_type OfferReplica(PartitionId partition);
   // Reads what the journal holds now.
   absl::Status CatchUp();
@@ -254,13 +254,13 @@ class Instance {
   RisingClock clock_;  // its times are later than those of all events that are known here
   std::unique_ptr<internal::WatchedProducer> producer_;
   std::unique_ptr<internal::JointConsumer> consumer_;
-  std::shared_ptr<OwnerWatch> owners_;                    // with options.copies
+  std::shared_ptr<LeaderWatch> owners_;                   // with options.copies
   std::shared_ptr<forwarding::CommandLinks> remote_;      // likewise: reads the copies of others
   std::shared_ptr<internal::PeerLogs> peer_logs_;         // with options.copies
   std::vector<MovingStore*> moving_stores_;               // with options.copies
   std::vector<std::unique_ptr<HostedPartition>> hosted_;  // by their numbers
   std::vector<Replica*> replicas_;                        // the same, without options.copies
-  std::vector<std::unique_ptr<runtime::CommandCarrier>> carriers_;
+  std::vector<std::unique_ptr<runtime::CommandTransport>> transports_;
   std::unique_ptr<runtime::Partition> partition_;
   std::vector<internal::GatedPartition*> gates_;  // the parts of partition_
   std::unique_ptr<forwarding::CommandLinks> links_;

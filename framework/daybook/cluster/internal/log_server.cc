@@ -26,12 +26,13 @@ void BeginBarrier(const LogServer& server, const v1::LogQuery& query, v1::LogRep
   v1::LogBarrier& barrier = *reply.mutable_pending();
   if (replica == nullptr) return;  // it stays pending, even if a replica arrives during this call
   barrier.set_session(server.session);
-  barrier.set_ticket(query.barrier().session() == server.session ? query.barrier().ticket()
-                                                                 : server.partitions[query.partition()]->AskForAll());
+  barrier.set_ticket(query.barrier().session() == server.session
+                         ? query.barrier().ticket()
+                         : server.partitions[query.partition()]->RequestBarrier());
 }
 
 void AwaitBarrier(const HostedPartition& partition, absl::Duration deadline, v1::LogReply& reply) {
-  while (!partition.HasArrived(reply.pending().ticket())) {
+  while (!partition.HasReachedBarrier(reply.pending().ticket())) {
     if (MonotonicNow() >= deadline) return;
     daybook::internal::Sleep(absl::Milliseconds(2));  // a barrier can only be polled
   }

@@ -91,12 +91,12 @@ void MovingStore::Expedite(Position position) {
   if (peers_.logs != nullptr) peers_.logs->Expedite(peers_.partition, position);
 }
 
-std::uint64_t MovingStore::AskPeerForAll() const {
-  return peers_.logs == nullptr ? 0 : peers_.logs->AskForAll(peers_.partition);
+std::uint64_t MovingStore::RequestPeerBarrier() const {
+  return peers_.logs == nullptr ? 0 : peers_.logs->RequestBarrier(peers_.partition);
 }
 
-bool MovingStore::HasArrivedAtPeer(std::uint64_t asked) const {
-  return peers_.logs == nullptr || peers_.logs->HasArrived(peers_.partition, asked);
+bool MovingStore::HasReachedPeerBarrier(std::uint64_t asked) const {
+  return peers_.logs == nullptr || peers_.logs->HasReachedBarrier(peers_.partition, asked);
 }
 
 void MovingStore::AddIndex(std::string name, std::weak_ptr<const store::FeedIndex> index) {

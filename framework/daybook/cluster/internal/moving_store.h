@@ -24,7 +24,7 @@ class PeerLogs;
 }  // namespace internal
 
 // The store of a partition whose replicas move between instances. Calls go to this instance's replica while it has one,
-// and are forwarded to the leader while it has none. MovingCopy switches between the two.
+// and are forwarded to the leader while it has none. MovableReplica switches between the two.
 //
 // Thread safety: as EventStore. A store that was in use stays until its calls have returned, and its cursors are gone.
 class MovingStore final : public store::MovableLog {
@@ -73,8 +73,8 @@ class MovingStore final : public store::MovableLog {
   // Makes the whole log readable without a replica. Call it before Use.
   void Connect(Peers peers) { peers_ = std::move(peers); }
   // The barrier of runtime::Partition, while there is no replica.
-  std::uint64_t AskPeerForAll() const;
-  bool HasArrivedAtPeer(std::uint64_t asked) const;
+  std::uint64_t RequestPeerBarrier() const;
+  bool HasReachedPeerBarrier(std::uint64_t asked) const;
   // Returns null if there is no such index.
   std::shared_ptr<const store::FeedIndex> FindIndex(const std::string& name) const;
   // Returns whether a to-do list is still replaying the replica, or has stopped.

@@ -108,7 +108,7 @@ void PeerLogs::Expedite(PartitionId partition, Position position) {
   Reschedule(log);
 }
 
-std::uint64_t PeerLogs::AskForAll(PartitionId partition) {
+std::uint64_t PeerLogs::RequestBarrier(PartitionId partition) {
   const absl::MutexLock lock(&mu_);
   PeerLog& log = logs_[partition.value()];
   ++log.barriers_asked;
@@ -116,7 +116,7 @@ std::uint64_t PeerLogs::AskForAll(PartitionId partition) {
   return log.barriers_asked;
 }
 
-bool PeerLogs::HasArrived(PartitionId partition, std::uint64_t asked) const {
+bool PeerLogs::HasReachedBarrier(PartitionId partition, std::uint64_t asked) const {
   const absl::ReaderMutexLock lock(&mu_);
   return logs_[partition.value()].barriers_passed >= asked;
 }

@@ -17,7 +17,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/rising_clock.h"
 #include "daybook/base/internal/wait.h"
-#include "daybook/forwarding/internal/remote_copy.h"
+#include "daybook/forwarding/internal/remote_event_store.h"
 #include "daybook/v1/forwarding.pb.h"
 
 namespace daybook::cluster::internal {
@@ -41,7 +41,7 @@ struct PageRequest {
 // Thread safety: every method from any thread. Only Query and Stop block.
 // Invariants:
 //   1. end() never decreases, and covers every event that was returned.
-//   2. A barrier passes only when a replica has caught up with the journal after AskForAll, and end() includes that.
+//   2. A barrier passes only when a replica has caught up with the journal after RequestBarrier, and end() includes that.
 class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
  public:
   struct Options {
@@ -69,8 +69,8 @@ class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
   Position end(PartitionId partition) const;
   absl::Status CheckReachable(PartitionId partition) const;
   void Expedite(PartitionId partition, Position position);
-  std::uint64_t AskForAll(PartitionId partition);
-  bool HasArrived(PartitionId partition, std::uint64_t asked) const;
+  std::uint64_t RequestBarrier(PartitionId partition);
+  bool HasReachedBarrier(PartitionId partition, std::uint64_t asked) const;
 
   // Wakes the request's waker once it has a result, or the partition has a replica. Dropping the request cancels it.
   void Request(const std::shared_ptr<PageRequest>& request);

@@ -38,7 +38,7 @@ v1::Share DutiesOf(const InstanceOptions& options) {
   return share;
 }
 
-void LearnLeaders(const v1::Share& share, OwnerWatch& owners) {
+void LearnLeaders(const v1::Share& share, LeaderWatch& owners) {
   PartitionId partition;
   for (const v1::Share::Partition& held : share.partitions()) {
     if (const auto writer = Uuid::FromBytes(held.writer())) {
@@ -93,7 +93,7 @@ Placer::Placer(const InstanceOptions& options, Peers& peers, ProgressWatch& prog
   peers_.SetShare(duties_);  // a report without a share is refused
 }
 
-absl::Status Placer::Start(std::string address, std::vector<HostedPartition*> partitions, OwnerWatch* owners,
+absl::Status Placer::Start(std::string address, std::vector<HostedPartition*> partitions, LeaderWatch* owners,
                            Refuse refuse) {
   const absl::MutexLock lock(&mu_);
   address_ = std::move(address);
@@ -182,7 +182,7 @@ void Placer::ObserveReplicas() {
     PartitionState state = hosted.state();
     held.set_is_damaged(!state.damage.ok());
     held.set_lacks_room(options_.copies > 0 &&
-                        absl::IsResourceExhausted(static_cast<MovingCopy&>(hosted).move_error()));
+                        absl::IsResourceExhausted(static_cast<MovableReplica&>(hosted).move_error()));
     if (replica == nullptr) state = {};
     held.set_has_files(replica != nullptr || options_.folders.has(id));
     held.set_is_complete(replica != nullptr && state.health.ok());
@@ -273,8 +273,8 @@ void Placer::FollowPlan(const v1::Placement& plan) {
   std::vector<bool> is_led;
   std::vector<WriterEpoch> replaceable;
   for (const v1::Placement::Partition& placed : plan.partitions()) {
-    SetNeed(is_led.size(),
-            absl::c_linear_search(placed.keepers(), address_) ? MovingCopy::Need::kNow : MovingCopy::Need::kNone);
+    SetNeed(is_led.size(), absl::c_linear_search(placed.keepers(), address_) ? MovableReplica::Need::kNow
+                                                                             : MovableReplica::Need::kNone);
     is_led.push_back(placed.leader() == address_);
     replaceable.emplace_back(placed.epoch());
   }
@@ -293,7 +293,7 @@ void Placer::FollowGroup() {
   const auto first = static_cast<std::size_t>(absl::c_find(is_led, true) - is_led.begin());
   const auto count = static_cast<std::size_t>(absl::c_count(is_led, true));
   if (options_.copies > 0 && count > 0) {
-    using enum MovingCopy::Need;
+    using enum MovableReplica::Need;
     const PartitionRange kept = CopiesFor({first, first + count}, is_led.size(), options_.copies);
     for (std::uint32_t i = 0; i < is_led.size(); ++i)
       SetNeed(i, is_led[i] ? kNow : kept.Has(PartitionId(i)) ? kSoon : kNone);
@@ -301,10 +301,10 @@ void Placer::FollowGroup() {
   Lead(is_led);
 }
 
-void Placer::SetNeed(std::size_t partition, MovingCopy::Need need) {
+void Placer::SetNeed(std::size_t partition, MovableReplica::Need need) {
   v1::Share::Partition& held = *own_.mutable_partitions(static_cast<int>(partition));
-  held.set_is_wanted(need == MovingCopy::Need::kNow || (need == MovingCopy::Need::kSoon && held.has_files()));
-  if (options_.copies > 0) static_cast<MovingCopy*>(partitions_[partition])->SetNeed(need);
+  held.set_is_wanted(need == MovableReplica::Need::kNow || (need == MovableReplica::Need::kSoon && held.has_files()));
+  if (options_.copies > 0) static_cast<MovableReplica*>(partitions_[partition])->SetNeed(need);
 }
 
 void Placer::Lead(const std::vector<bool>& is_led) {

@@ -42,7 +42,7 @@ class Placer {
   Placer(const InstanceOptions& options, Peers& peers, ProgressWatch& progress);
 
   // The partitions must be usable until Stop. With options.copies, they are MovingCopies, and `owners` is set.
-  absl::Status Start(std::string address, std::vector<HostedPartition*> partitions, OwnerWatch* owners, Refuse refuse);
+  absl::Status Start(std::string address, std::vector<HostedPartition*> partitions, LeaderWatch* owners, Refuse refuse);
   void Stop() { thread_ = {}; }
 
   // As Member::Proposed.
@@ -75,7 +75,7 @@ class Placer {
   void MakePlan() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void FollowPlan(const v1::Placement& plan) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void FollowGroup() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void SetNeed(std::size_t partition, MovingCopy::Need need) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void SetNeed(std::size_t partition, MovableReplica::Need need) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Lead(const std::vector<bool>& is_led) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ReportDisagreement(const Shares& heard) ABSL_LOCKS_EXCLUDED(results_mu_);
@@ -89,7 +89,7 @@ class Placer {
   ProgressWatch& progress_;
   std::string address_;
   std::vector<HostedPartition*> partitions_;
-  OwnerWatch* owners_ = nullptr;
+  LeaderWatch* owners_ = nullptr;
   Refuse refuse_;
 
   daybook::internal::Waker waker_;

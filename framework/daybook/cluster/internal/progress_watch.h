@@ -48,7 +48,7 @@ class StallRecord {
 // Thread safety: every method from any thread.
 class ProgressWatch : public std::enable_shared_from_this<ProgressWatch> {
  public:
-  // While the instance cannot use the journal, all work waits, and Fitness decides instead.
+  // While the instance cannot use the journal, all work waits, and LeaderEligibility decides instead.
   enum class Journal : std::uint8_t { kUsable, kUnusable };
 
   explicit ProgressWatch(absl::Duration session_timeout) : session_(session_timeout) {}

@@ -84,8 +84,8 @@ class Replica final : public HostedPartition {
   absl::Status CatchUp(absl::Duration timeout) { return follower_->ReadToEnd(timeout); }
   bool is_owner() const;
   runtime::Owner owner() const override;
-  std::uint64_t AskForAll() override { return follower_->AskEnd(); }
-  bool HasArrived(std::uint64_t asked) const override { return follower_->HasReadTo(asked); }
+  std::uint64_t RequestBarrier() override { return follower_->AskEnd(); }
+  bool HasReachedBarrier(std::uint64_t asked) const override { return follower_->HasReadTo(asked); }
   // OK, or why the copy has stopped. Then this instance cannot be the owner again before a restart.
   absl::Status health() const override;
   // As in PartitionState.

@@ -46,7 +46,7 @@ absl::Status ReplicaChecks::health() const {
 
 absl::Status ReplicaChecks::CatchUp(HostedPartition& partition) const {
   const absl::Duration deadline = MonotonicNow() + kReplicaCatchUpTimeout;
-  for (const std::uint64_t asked = partition.AskForAll(); !partition.HasArrived(asked);) {
+  for (const std::uint64_t asked = partition.RequestBarrier(); !partition.HasReachedBarrier(asked);) {
     if (is_over_ || MonotonicNow() > deadline) break;
     daybook::internal::Sleep(absl::Milliseconds(5));  // a barrier can only be polled
   }

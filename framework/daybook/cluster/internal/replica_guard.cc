@@ -56,7 +56,7 @@ void ReplicaGuard::Start(std::vector<HostedPartition*> partitions) {
       for (auto next = NextToScrub(); next && !stop.stop_requested(); next = NextToScrub()) Scrub(*next, stop);
     }
   });
-  if (options_.copies > 0) return;  // each MovingCopy replaces its own
+  if (options_.copies > 0) return;  // each MovableReplica replaces its own
   repairer_ = daybook::internal::StartThread("replica-repair", [this](const std::stop_token& stop) { Repair(stop); });
 }
 

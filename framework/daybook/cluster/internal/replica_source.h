@@ -40,10 +40,10 @@ class ReplicaSource {
   ReplicaSource(const InstanceOptions& options, bus::Bus& bus, Holders holders)
       : options_(options), bus_(bus), holders_(std::move(holders)) {}
 
-  // As MovingCopyOptions::fetch. kResourceExhausted: the disk is too full. `damaged_end` is set if the result
+  // As MovableReplicaOptions::fetch. kResourceExhausted: the disk is too full. `damaged_end` is set if the result
   // replaces a replica, and is a position that the log has reached.
   absl::Status Fetch(PartitionId partition, std::optional<Position> damaged_end, const std::function<bool()>& is_over);
-  // As MovingCopyOptions::check_room. After an error, Fetch waits until there is more room than this attempt had.
+  // As MovableReplicaOptions::check_room. After an error, Fetch waits until there is more room than this attempt had.
   absl::Status CheckRoomLeft(PartitionId partition);
 
  private:

@@ -46,8 +46,8 @@ using Rows = std::map<std::string, std::string>;
 class PeerReplica final : public HostedPartition {
  public:
   std::shared_ptr<store::EventStore> copy() override { return log; }
-  std::uint64_t AskForAll() override { return ++barriers; }
-  bool HasArrived(std::uint64_t asked) const override { return asked <= passed; }
+  std::uint64_t RequestBarrier() override { return ++barriers; }
+  bool HasReachedBarrier(std::uint64_t asked) const override { return asked <= passed; }
 
   void Announce(std::string /*address*/) override {}
   void Assign(bus::Generation /*generation*/) override {}
@@ -119,13 +119,13 @@ class PeerLogsTest : public ::testing::Test {
   bool PassesEarly() {
     replicas_[0].passed = 0;
     Connect();
-    const std::uint64_t barrier = ours_[0].AskPeerForAll();
+    const std::uint64_t barrier = ours_[0].RequestPeerBarrier();
     const int calls = calls_;
     EXPECT_TRUE(Eventually([&] { return calls_ > calls + 3; }));
-    if (ours_[0].HasArrivedAtPeer(barrier)) return true;
+    if (ours_[0].HasReachedPeerBarrier(barrier)) return true;
     Append(*replicas_[0].log, {"a"});
     replicas_[0].passed = 1;  // the polls must repeat the first barrier, or a slow peer never passes
-    EXPECT_TRUE(Eventually([&] { return ours_[0].HasArrivedAtPeer(barrier); }));
+    EXPECT_TRUE(Eventually([&] { return ours_[0].HasReachedPeerBarrier(barrier); }));
     EXPECT_EQ(ours_[0].DurableWatermark(), Position(1));
     return false;
   }

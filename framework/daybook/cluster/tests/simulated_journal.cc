@@ -94,7 +94,7 @@ class SimulatedProducer final : public bus::Producer {
     if (!error.ok()) return 0;
     std::vector<std::size_t> sent;
     for (const ToSend& one : records) sent.push_back(journal_.Send(session_, *one.record.value));
-    const auto has_arrived = [&](std::size_t record) { return journal_.HasArrived(record); };
+    const auto has_arrived = [&](std::size_t record) { return journal_.HasReachedBarrier(record); };
     bool is_alive = true;
     while (is_alive && !std::all_of(sent.begin(), sent.end(), has_arrived) && journal_.Random(300) != 0) {
       is_alive = journal_.Pass(who_);
@@ -301,7 +301,7 @@ void SimulatedJournal::MoveRecords() {
   under_way_ = std::move(left);
 }
 
-bool SimulatedJournal::HasArrived(std::size_t record) const {
+bool SimulatedJournal::HasReachedBarrier(std::size_t record) const {
   absl::MutexLock lock(&mu_);
   return !sent_[record].offsets.empty();
 }

@@ -73,7 +73,7 @@ class SimulatedJournal {
   std::size_t Send(std::size_t session, std::string_view value);
   // Where it lies, if it has arrived and the reply does.
   std::optional<bus::Delivery> FindReply(std::size_t record);
-  bool HasArrived(std::size_t record) const;
+  bool HasReachedBarrier(std::size_t record) const;
   std::size_t size() const;
   Stored At(std::size_t offset) const;
 

@@ -13,7 +13,7 @@
 namespace daybook::app {
 
 using internal::AggregatePart;
-using internal::Commander;
+using internal::CommandHandler;
 using internal::EngineCore;
 using internal::LogBackend;
 using internal::ServiceParts;
@@ -84,7 +84,7 @@ absl::Status Engine::CheckPartitions() const { return core_->gates().CheckPartit
 absl::StatusOr<runtime::CommandOutcome> Engine::FindOutcome(PartitionId partition, CommandId id) {
   return core_->FindOutcome(partition, id);
 }
-Commander& Engine::commander(std::string_view category) { return core_->commander(category); }
+CommandHandler& Engine::command_handler(std::string_view category) { return core_->command_handler(category); }
 store::EventStore& Engine::store() { return core_->store(); }
 store::EventStore& Engine::log(PartitionId partition) { return core_->log(partition); }
 absl::Status Engine::CheckReads() const { return core_->CheckReads(); }

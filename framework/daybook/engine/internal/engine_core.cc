@@ -99,9 +99,9 @@ void EngineCore::OpenAggregates(Engine& engine, const ServiceParts& parts, const
   const bool has_external_model =
       std::ranges::any_of((parts.whole != nullptr ? *parts.whole : parts).models, &ModelPart::is_external);
   for (const AggregatePart& aggregate : parts.aggregates) {
-    commanders_.push_back({aggregate.category, aggregate.open(*partition_)});
-    commanders_.back().commander->AddTo(router_);
-    const auto* const ops = commanders_.back().commander->ops();
+    command_handlers_.push_back({aggregate.category, aggregate.open(*partition_)});
+    command_handlers_.back().command_handler->AddTo(router_);
+    const auto* const ops = command_handlers_.back().command_handler->ops();
     if (ops != nullptr && placement != nullptr)
       ops->registry->check_stream = std::bind_front(&PlacementGuard::CheckStream, placement);
     if (ops != nullptr) ops->published = PublishedOf(aggregate, options);
@@ -136,16 +136,16 @@ void EngineCore::Stop(absl::Duration grace) {
   if (models_ != nullptr) models_->Stop();
 }
 
-Commander& EngineCore::commander(std::string_view category) {
-  const auto found = std::find_if(commanders_.begin(), commanders_.end(),
+CommandHandler& EngineCore::command_handler(std::string_view category) {
+  const auto found = std::find_if(command_handlers_.begin(), command_handlers_.end(),
                                   [&](const Named& named) { return named.category == category; });
-  DAYBOOK_CHECK(found != commanders_.end(), "the service has such an aggregate");
-  return *found->commander;
+  DAYBOOK_CHECK(found != command_handlers_.end(), "the service has such an aggregate");
+  return *found->command_handler;
 }
 
 std::vector<std::string> EngineCore::categories() const {
   std::vector<std::string> all;
-  for (const Named& named : commanders_) all.push_back(named.category);
+  for (const Named& named : command_handlers_) all.push_back(named.category);
   return all;
 }
 

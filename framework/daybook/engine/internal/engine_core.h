@@ -63,7 +63,7 @@ class EngineCore {
   const std::vector<AggregatePart>& aggregates() const { return aggregates_; }
   std::vector<std::string> categories() const;
   // Precondition (checked): the service has such an aggregate.
-  Commander& commander(std::string_view category);
+  CommandHandler& command_handler(std::string_view category);
   const AccessRules& access() const { return *access_; }
   // Returns whether this is a query service.
   bool has_external_events() const { return backend_->kind() == LogBackend::Kind::kRemote; }
@@ -103,7 +103,7 @@ class EngineCore {
  private:
   struct Named {
     std::string category;
-    std::unique_ptr<Commander> commander;
+    std::unique_ptr<CommandHandler> command_handler;
   };
 
   void OpenAggregates(Engine& engine, const ServiceParts& parts, const EngineOptions& options);
@@ -122,7 +122,7 @@ class EngineCore {
   // Filtered views of partition_ and partitions_. They are set before erased_, and are null if nothing can be erased.
   std::unique_ptr<store::EventStore> filtered_store_;
   std::vector<std::unique_ptr<store::EventStore>> filtered_logs_;
-  std::vector<Named> commanders_;
+  std::vector<Named> command_handlers_;
   bus::CommandRouter router_;
   std::unique_ptr<projection::ProjectionRunner> models_;
   std::unique_ptr<process::ProcessRunner> processes_;

@@ -81,13 +81,13 @@ class HeldSender {
   // Also loads a state that a restore withholds, because the held command may be the one that repeats the erasure.
   // Such a state has no personal values.
   absl::StatusOr<std::unique_ptr<Message>> Load(const StreamId& stream, const Message& empty) const {
-    Commander& commander = EngineCore::Of(engine_).commander(stream.category());
-    absl::StatusOr<std::unique_ptr<Message>> state = commander.Load(stream.key());
-    if (ReasonOf(state.status()) != "ERASURES_MISSING" || commander.ops() == nullptr) return state;
+    CommandHandler& command_handler = EngineCore::Of(engine_).command_handler(stream.category());
+    absl::StatusOr<std::unique_ptr<Message>> state = command_handler.Load(stream.key());
+    if (ReasonOf(state.status()) != "ERASURES_MISSING" || command_handler.ops() == nullptr) return state;
     DAYBOOK_ASSIGN_OR_RETURN(const auto loaded,
-                             runtime::internal::LoadState(engine_.store(), *commander.ops(), stream));
+                             runtime::internal::LoadState(engine_.store(), *command_handler.ops(), stream));
     std::unique_ptr<Message> withheld(empty.New());
-    if (!withheld->ParseFromString(commander.ops()->SerializeState(*loaded.state))) return state;
+    if (!withheld->ParseFromString(command_handler.ops()->SerializeState(*loaded.state))) return state;
     return withheld;
   }
 
@@ -116,7 +116,7 @@ class HeldSender {
           ClientOf(*state, EngineCore::Of(engine_).access().OwnerRuleOf(stream.category()).owner_field);
       // The owner may be a personal value that is withheld. The command must then wait, and not be rejected.
       if (owner.empty())
-        DAYBOOK_RETURN_IF_ERROR(EngineCore::Of(engine_).commander(stream.category()).Load(stream.key()).status());
+        DAYBOOK_RETURN_IF_ERROR(EngineCore::Of(engine_).command_handler(stream.category()).Load(stream.key()).status());
       owners.insert(owner);
     }
     if (owners.empty() && !triggers.empty()) return absl::UnavailableError("this replica lacks the saga's trigger");

@@ -237,7 +237,7 @@ absl::StatusOr<WriteResult> Pipeline::FindOperation(const Caller& caller, std::s
     return is_restricted ? hidden() : unknown();
   if (is_restricted) {
     const auto load = [&] {
-      return internal::EngineCore::Of(engine).commander(outcome->stream.category()).Load(outcome->stream.key());
+      return internal::EngineCore::Of(engine).command_handler(outcome->stream.category()).Load(outcome->stream.key());
     };
     const absl::Status allowed = internal::EngineCore::Of(engine).access().CheckOutcome(caller, *outcome, load);
     if (!allowed.ok()) return absl::IsPermissionDenied(allowed) ? hidden() : allowed;

@@ -89,7 +89,7 @@ absl::StatusOr<bool> ErasedProcesses::FailErasedCalls(Task& task, Revision bound
   ReleaseCalls(task);  // it may need its other calls to end
   DAYBOOK_ASSIGN_OR_RETURN(
       const auto state,
-      app::internal::EngineCore::Of(engine_).commander(task.instance.category()).Load(task.instance.key()));
+      app::internal::EngineCore::Of(engine_).command_handler(task.instance.category()).Load(task.instance.key()));
   bool has_none = true;
   for (const v1::SentCall& call : dynamic_cast<const v1::ProcessState&>(*state).calls()) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased,
@@ -166,7 +166,7 @@ bool ErasedProcesses::IsStale(const StreamId& instance, std::string_view call_id
     if (erased.Has(app::internal::EngineCore::Of(engine_).raw_log(), instance, call_id).value_or(true)) return true;
   }
   const auto state = app::internal::EngineCore::Of(engine_)
-                         .commander(instance.category())
+                         .command_handler(instance.category())
                          .Load(instance.key());  // the to-do list may be behind it
   return !state.ok() || process::internal::FindCall(dynamic_cast<const v1::ProcessState&>(**state), call_id) == nullptr;
 }

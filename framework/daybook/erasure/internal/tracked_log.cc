@@ -269,8 +269,9 @@ absl::StatusOr<bool> TrackedLog::Filters(const StreamId& stream) {
 absl::Status TrackedLog::CatchUpFor(const StreamId& process) {
   absl::Status all = list_.CatchUp(kRemoteLagMax);
   if (!is_partial_ || !absl::IsUnavailable(all)) return all;
-  DAYBOOK_ASSIGN_OR_RETURN(const auto loaded,
-                           app::internal::EngineCore::Of(engine_).commander(process.category()).Load(process.key()));
+  DAYBOOK_ASSIGN_OR_RETURN(
+      const auto loaded,
+      app::internal::EngineCore::Of(engine_).command_handler(process.category()).Load(process.key()));
   const auto& state = dynamic_cast<const v1::ProcessState&>(*loaded);
   // The state has the last input from each partition. An outbox has no inputs, and shares its aggregate's partition.
   DAYBOOK_ASSIGN_OR_RETURN(const PartitionId own, engine_.partition().PartitionOf(process));
@@ -329,11 +330,11 @@ absl::Status TrackedLog::StartFollowing(Sweeper* sweeper, app::Host& host) {
       Log(LogLevel::kInfo, "a sweep starts for the erasures whose values had returned");
     }
   });
-  if (rules_.has_erasing_types()) carrier_.emplace(kCarryInterval, [this] { processes_.Advance(stop_.get_token()); });
+  if (rules_.has_erasing_types()) transport_.emplace(kCarryInterval, [this] { processes_.Advance(stop_.get_token()); });
   host.AtStop([this] {
     stop_.request_stop();
     model_check_.reset();
-    carrier_.reset();
+    transport_.reset();
     follower_.reset();
     Follow();  // registers the last erasures
   });

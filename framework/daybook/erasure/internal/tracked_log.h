@@ -130,7 +130,7 @@ class TrackedLog final : public app::internal::ErasedData {
   absl::Status error_ ABSL_GUARDED_BY(mu_);
 
   std::optional<daybook::internal::PeriodicTask> follower_;
-  std::optional<daybook::internal::PeriodicTask> carrier_;      // runs processes_
+  std::optional<daybook::internal::PeriodicTask> transport_;    // runs processes_
   std::optional<daybook::internal::PeriodicTask> model_check_;  // runs resumed_
 };
 

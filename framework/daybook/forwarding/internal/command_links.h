@@ -18,7 +18,7 @@
 #include "daybook/base/internal/rising_clock.h"
 #include "daybook/base/internal/tls.h"
 #include "daybook/forwarding/internal/copy_state.h"
-#include "daybook/runtime/internal/command_carrier.h"
+#include "daybook/runtime/internal/command_transport.h"
 
 namespace daybook::v1 {
 class Copies;
@@ -63,8 +63,8 @@ class PendingFetch {
 //   DAYBOOK_ASSIGN_OR_RETURN(auto links, CommandLinks::Open({.tls = tls}));
 //   links->Execute("10.0.0.2:7000", std::move(command), done);
 //
-// Thread safety: as CommandCarrier.
-class CommandLinks final : public runtime::CommandCarrier {
+// Thread safety: as CommandTransport.
+class CommandLinks final : public runtime::CommandTransport {
  public:
   // kInvalidArgument, naming a TLS file that cannot be used.
   static absl::StatusOr<std::unique_ptr<CommandLinks>> Open(const CommandLinksOptions& options);
@@ -77,7 +77,7 @@ class CommandLinks final : public runtime::CommandCarrier {
   // kUnavailable, kDeadlineExceeded: it has given none.
   absl::StatusOr<std::vector<CopyState>> DescribeCopies(const std::string& address, absl::Duration timeout);
 
-  // For RemoteCopy: asks the instance at `address` what its copy of a partition holds.
+  // For RemoteEventStore: asks the instance at `address` what its copy of a partition holds.
   absl::Status Read(const std::string& address, const v1::ReadRequest& question, absl::Duration timeout,
                     v1::ReadAnswer& answer);
 

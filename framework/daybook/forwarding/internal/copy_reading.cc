@@ -120,8 +120,8 @@ absl::Status FetchEvents(runtime::Partition& partition, const v1::FetchRequest& 
 
 absl::Status AwaitReplication(runtime::Partition& partition) {
   const absl::Duration deadline = MonotonicNow() + kReadWaitMax;
-  const std::uint64_t barrier = partition.AskForAll();
-  while (!partition.HasArrived(barrier)) {
+  const std::uint64_t barrier = partition.RequestBarrier();
+  while (!partition.HasReachedBarrier(barrier)) {
     if (MonotonicNow() >= deadline) return absl::UnavailableError("its replica has not caught up with the journal");
     daybook::internal::Sleep(absl::Milliseconds(2));  // a barrier can only be polled
   }

@@ -11,7 +11,7 @@
 
 namespace daybook::forwarding {
 
-// Answers what an instance without a copy of a partition asks about it (remote_copy.h).
+// Answers what an instance without a copy of a partition asks about it (remote_event_store.h).
 //
 // Thread safety: free functions. Errors as those of the store.
 absl::Status ReadCopy(store::EventStore& copy, const v1::ReadRequest& question, v1::ReadAnswer& answer);

@@ -92,7 +92,7 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
       impl_->waker, std::make_unique<internal::TodoScopes>(category, partition_, interval));
   DAYBOOK_RETURN_IF_ERROR(impl_->models.Follow(todo, news));
   kind->todo = todo;
-  kind->agenda.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock, code);
+  kind->work.emplace(category, *kind->model, std::move(news), impl_->own, *impl_->options.clock, code);
   kind->progress = std::make_unique<internal::ProcessProgress>();
   // Only a request tells the operations of the process's aggregate.
   const auto probe =
@@ -110,7 +110,7 @@ absl::Status ProcessRunner::AddKind(std::string category, std::string todo, Call
 }
 
 void ProcessRunner::CarryOut(std::string_view to, CallOptions options, CallHandler handler) {
-  impl_->desk.Add(to, options, std::move(handler));
+  impl_->limiter.Add(to, options, std::move(handler));
   impl_->waker->Wake();
 }
 
@@ -148,7 +148,7 @@ void ProcessRunner::BeginStop() {
   impl_->thread.request_stop();
   impl_->waker->Wake();
   if (impl_->thread.joinable()) impl_->thread.join();
-  impl_->desk.Stop();
+  impl_->limiter.Stop();
 }
 
 void ProcessRunner::Stop() {
@@ -159,7 +159,7 @@ void ProcessRunner::Stop() {
 
 absl::Duration ProcessRunner::Impl::Pause() const {
   const bool is_waiting = own.is_waiting() || std::any_of(kinds.begin(), kinds.end(),
-                                                          [](const auto& kind) { return kind->agenda->is_waiting(); });
+                                                          [](const auto& kind) { return kind->work->is_waiting(); });
   return is_waiting ? std::min(kArrivalTick, options.tick) : options.tick;
 }
 
@@ -173,12 +173,12 @@ void ProcessRunner::Impl::Run(const std::stop_token& stop) {
     for (std::size_t i = 0; i < kinds.size(); ++i) {
       const auto& kind = kinds[(first_kind + i) % kinds.size()];
       kind->progress->NoteRound();
-      if (kind->agenda->Update()) Look(*kind);
+      if (kind->work->Update()) Look(*kind);
       AdvanceLanes(*kind);
       if (!own.has_any()) BeginAnew(*kind);  // the new leader reports what fails
-      if (kind->inline_steps != nullptr) kind->inline_steps->LiftBarriers(*kind->model, kind->agenda->StoredInFull());
+      if (kind->inline_steps != nullptr) kind->inline_steps->LiftBarriers(*kind->model, kind->work->StoredInFull());
     }
-    desk.EndLate(options.clock->Monotonic());
+    limiter.EndLate(options.clock->Monotonic());
     batch.reset();
     waker->SleepAtMost(Pause());
   }
@@ -286,7 +286,7 @@ void ProcessRunner::Impl::Retry(Kind& kind) {
 }
 
 void ProcessRunner::Impl::BeginAnew(Kind& kind) {
-  kind.begun = kind.agenda->begun();
+  kind.begun = kind.work->begun();
   kind.retries.clear();
   ForgetCalls(kind);
   ForgetKept(kind);
@@ -305,19 +305,18 @@ void ProcessRunner::Impl::BeginAnew(Kind& kind) {
 }
 
 void ProcessRunner::Impl::Look(Kind& kind) {
-  if (kind.begun != kind.agenda->begun()) BeginAnew(kind);
+  if (kind.begun != kind.work->begun()) BeginAnew(kind);
   CancelCalls(kind);
   SkipRequestedBackoffs(kind);
   Retry(kind);
   Revisit(kind);
   const Timestamp now = DeadlineTime(kind);
-  Agenda& agenda = *kind.agenda;
+  WorkQueue& work = *kind.work;
   const internal::Backlog& takes = kind.backlogs[static_cast<std::size_t>(Side::kTakes)];
   const internal::Backlog& sends = kind.backlogs[static_cast<std::size_t>(Side::kSends)];
-  OfferAll(kind, Side::kTakes, [&] { return takes.HasReserve() ? agenda.NextDeadline(now) : std::nullopt; });
-  OfferAll(kind, Side::kSends,
-           [&] { return CheckRoom(kind, sends, "commands") ? agenda.NextCommand() : std::nullopt; });
-  OfferAll(kind, Side::kTakes, [&] { return CheckRoom(kind, takes, "inputs") ? agenda.NextInput() : std::nullopt; });
+  OfferAll(kind, Side::kTakes, [&] { return takes.HasReserve() ? work.NextDeadline(now) : std::nullopt; });
+  OfferAll(kind, Side::kSends, [&] { return CheckRoom(kind, sends, "commands") ? work.NextCommand() : std::nullopt; });
+  OfferAll(kind, Side::kTakes, [&] { return CheckRoom(kind, takes, "inputs") ? work.NextInput() : std::nullopt; });
   OfferCalls(kind);
 }
 
@@ -384,9 +383,9 @@ ProcessRunner::Impl::Start ProcessRunner::Impl::Begin(Kind& kind, Side side, con
 
 // Reads a value that was not kept.
 ProcessRunner::Impl::Start ProcessRunner::Impl::Read(Kind& kind, Side side, const std::string& name, Turn& turn) {
-  const absl::StatusOr<Agenda::Reading> read = kind.agenda->Read(turn.row);
-  if (read.ok() && *read == Agenda::Reading::kFound) return Start::kDone;
-  if (read.ok() && *read == Agenda::Reading::kGone) return Start::kGone;
+  const absl::StatusOr<WorkQueue::Reading> read = kind.work->Read(turn.row);
+  if (read.ok() && *read == WorkQueue::Reading::kFound) return Start::kDone;
+  if (read.ok() && *read == WorkQueue::Reading::kGone) return Start::kGone;
   if (read.ok()) {
     turn.is_busy = false;
     kind.retries.emplace(absl::ZeroDuration(), std::pair(side, name));

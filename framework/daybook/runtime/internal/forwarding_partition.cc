@@ -149,14 +149,14 @@ class ForwardingPartition::Returns final : public internal::Returns {
   ForwardingPartition& partition_;
 };
 
-ForwardingPartition::ForwardingPartition(Partition& here, SharedPartition& shared, CommandCarrier& carrier)
-    : ForwardingPartition(here, shared, carrier, absl::OkStatus) {}
+ForwardingPartition::ForwardingPartition(Partition& here, SharedPartition& shared, CommandTransport& transport)
+    : ForwardingPartition(here, shared, transport, absl::OkStatus) {}
 
-ForwardingPartition::ForwardingPartition(Partition& here, SharedPartition& shared, CommandCarrier& carrier,
+ForwardingPartition::ForwardingPartition(Partition& here, SharedPartition& shared, CommandTransport& transport,
                                          std::function<absl::Status()> may_retry)
     : here_(here),
       shared_(shared),
-      carrier_(carrier),
+      transport_(transport),
       may_retry_(std::move(may_retry)),
       returns_(std::make_unique<Returns>(*this)),
       thread_(daybook::internal::StartThread("forwarder", [this] { Run(); })) {}
@@ -294,8 +294,8 @@ void ForwardingPartition::SendAway(const Owner& owner, std::unique_ptr<internal:
   }
   const std::uint64_t number = NoteSent(sent);
   if (number == 0) return FinishStopping(std::move(sent.request));
-  carrier_.Execute(owner.address, std::move(message),
-                   [this, number](absl::StatusOr<CommandOutcome> outcome) { Arrived(number, std::move(outcome)); });
+  transport_.Execute(owner.address, std::move(message),
+                     [this, number](absl::StatusOr<CommandOutcome> outcome) { Arrived(number, std::move(outcome)); });
   absl::MutexLock lock(&mu_);
   --callers_;
 }

@@ -20,7 +20,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/core/uuid.h"
-#include "daybook/runtime/internal/command_carrier.h"
+#include "daybook/runtime/internal/command_transport.h"
 #include "daybook/runtime/partition.h"
 
 namespace daybook::runtime {
@@ -40,8 +40,8 @@ class SharedPartition {
   virtual ~SharedPartition() = default;
   virtual Owner owner() const = 0;
   // As those of Partition.
-  virtual std::uint64_t AskForAll() = 0;
-  virtual bool HasArrived(std::uint64_t asked) const = 0;
+  virtual std::uint64_t RequestBarrier() = 0;
+  virtual bool HasReachedBarrier(std::uint64_t asked) const = 0;
 };
 
 // A partition for executors that gives each command to the instance that decides it. If that instance ends, the command
@@ -62,13 +62,13 @@ class SharedPartition {
 class ForwardingPartition final : public Partition {
  public:
   // `here` takes commands while this instance is the owner. All of them outlive this object.
-  ForwardingPartition(Partition& here, SharedPartition& shared, CommandCarrier& carrier);
+  ForwardingPartition(Partition& here, SharedPartition& shared, CommandTransport& transport);
   // `may_retry` is called before each retry of a command that was certainly not executed. Its error fails the command.
-  ForwardingPartition(Partition& here, SharedPartition& shared, CommandCarrier& carrier,
+  ForwardingPartition(Partition& here, SharedPartition& shared, CommandTransport& transport,
                       std::function<absl::Status()> may_retry);
   ~ForwardingPartition() override;
 
-  // Answers what waits, and does not stop `here`. The carrier is not called after that.
+  // Answers what waits, and does not stop `here`. The transport is not called after that.
   void Stop(absl::Duration grace) override;
   // OK if an owner is known and takes commands, as far as this instance can tell.
   absl::Status health() const override;
@@ -76,8 +76,8 @@ class ForwardingPartition final : public Partition {
   // Inputs are read by the owner: refused elsewhere, as by `here`.
   void StoreInput(std::shared_ptr<InputProgress> progress, OutcomeHandler done) override;
   std::uint64_t term() const override { return here_.term(); }
-  std::uint64_t AskForAll() override { return shared_.AskForAll(); }
-  bool HasArrived(std::uint64_t asked) const override { return shared_.HasArrived(asked); }
+  std::uint64_t RequestBarrier() override { return shared_.RequestBarrier(); }
+  bool HasReachedBarrier(std::uint64_t asked) const override { return shared_.HasReachedBarrier(asked); }
   absl::Status AtEachTerm(Prepare prepare) override { return here_.AtEachTerm(std::move(prepare)); }
   store::EventStore& store() override { return here_.store(); }
   const PartitionOptions& options() const override { return here_.options(); }
@@ -129,15 +129,15 @@ class ForwardingPartition final : public Partition {
 
   Partition& here_;
   SharedPartition& shared_;
-  CommandCarrier& carrier_;
+  CommandTransport& transport_;
   const std::function<absl::Status()> may_retry_;
   const std::unique_ptr<Returns> returns_;
 
   mutable absl::Mutex mu_;
   bool is_stopping_ ABSL_GUARDED_BY(mu_) = false;
   std::uint64_t last_number_ ABSL_GUARDED_BY(mu_) = 0;
-  std::size_t calls_ ABSL_GUARDED_BY(mu_) = 0;    // that the carrier has not answered
-  std::size_t callers_ ABSL_GUARDED_BY(mu_) = 0;  // threads that are inside the carrier, or about to be
+  std::size_t calls_ ABSL_GUARDED_BY(mu_) = 0;    // that the transport has not answered
+  std::size_t callers_ ABSL_GUARDED_BY(mu_) = 0;  // threads that are inside the transport, or about to be
   std::map<std::uint64_t, Sent> away_ ABSL_GUARDED_BY(mu_);
   // What the thread has to look for among them: those sent to others than the owner that it knows, and late ones.
   Uuid known_term_ ABSL_GUARDED_BY(mu_);

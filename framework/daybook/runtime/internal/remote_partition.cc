@@ -32,8 +32,8 @@ class CurrentOwner final : public SharedPartition {
     const Uuid term(Hash128(address));
     return {.term = term, .address = std::move(address)};
   }
-  std::uint64_t AskForAll() override { return 0; }
-  bool HasArrived(std::uint64_t /*asked*/) const override { return true; }
+  std::uint64_t RequestBarrier() override { return 0; }
+  bool HasReachedBarrier(std::uint64_t /*asked*/) const override { return true; }
 
  private:
   const RemoteOwner& remote_;
@@ -41,11 +41,12 @@ class CurrentOwner final : public SharedPartition {
 
 class RemotePartition final : public Partition {
  public:
-  RemotePartition(const PartitionOptions& options, RemoteOwner owner, store::EventStore& store, CommandCarrier& carrier)
+  RemotePartition(const PartitionOptions& options, RemoteOwner owner, store::EventStore& store,
+                  CommandTransport& transport)
       : owner_(std::move(owner)),
         current_(owner_),
         here_(options, store),
-        forwarding_(here_, current_, carrier, owner_.health),
+        forwarding_(here_, current_, transport, owner_.health),
         thread_(daybook::internal::StartThread("remote-writes", [this] { Run(); })) {}
   ~RemotePartition() override { Stop(absl::InfiniteDuration()); }
 
@@ -169,8 +170,8 @@ class RemotePartition final : public Partition {
 }  // namespace
 
 std::unique_ptr<Partition> NewRemotePartition(const PartitionOptions& options, RemoteOwner owner,
-                                              store::EventStore& store, CommandCarrier& carrier) {
-  return std::make_unique<RemotePartition>(options, std::move(owner), store, carrier);
+                                              store::EventStore& store, CommandTransport& transport) {
+  return std::make_unique<RemotePartition>(options, std::move(owner), store, transport);
 }
 
 }  // namespace daybook::runtime

@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "daybook/runtime/internal/command_carrier.h"
+#include "daybook/runtime/internal/command_transport.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 
@@ -28,15 +28,15 @@ struct RemoteOwner {
 //   auto partition = NewRemotePartition(options, {.address = "10.0.0.2:7000", .health = health}, copy, *links);
 //   Executor<Payee> payees(*partition);
 //
-// `store` reads the owner's log. Store and carrier are needed until Stop returns. The destructor waits until the
-// carrier has answered every call.
+// `store` reads the owner's log. Store and transport are needed until Stop returns. The destructor waits until the
+// transport has answered every call.
 //
 // Thread safety: as Partition.
 // Invariants, besides those of ForwardingPartition:
 //   1. The commands of one aggregate are sent one at a time, so none overtakes one that has to be sent again.
 //   2. Submit never waits for the network: conditions that need the state run on the partition's own thread.
 std::unique_ptr<Partition> NewRemotePartition(const PartitionOptions& options, RemoteOwner owner,
-                                              store::EventStore& store, CommandCarrier& carrier);
+                                              store::EventStore& store, CommandTransport& transport);
 
 }  // namespace daybook::runtime
 

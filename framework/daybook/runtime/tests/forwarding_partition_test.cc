@@ -30,14 +30,14 @@ Owner OwnerNumber(std::uint8_t number) {
 }
 
 // Instances that take commands and do not answer before they are told to.
-class Others final : public SharedPartition, public CommandCarrier {
+class Others final : public SharedPartition, public CommandTransport {
  public:
   Owner owner() const override {
     absl::MutexLock lock(&mu_);
     return std::this_thread::get_id() == test_ ? seen_by_test_ : owner_;
   }
-  std::uint64_t AskForAll() override { return 0; }
-  bool HasArrived(std::uint64_t) const override { return true; }
+  std::uint64_t RequestBarrier() override { return 0; }
+  bool HasReachedBarrier(std::uint64_t) const override { return true; }
   void Execute(const std::string& address, CommandMessage command, OutcomeHandler done) override {
     absl::MutexLock lock(&mu_);
     sent_.append(address).append(command.options.actor).append(" ");

@@ -60,7 +60,7 @@ absl::StatusOr<bool> Cursor::Verify() {
   for (std::size_t i = verified_; i < places_.size(); ++i) {
     Place& place = places_[i];
     const bool needs_barrier = is_end_ || place.position > log(i).DurableWatermark();
-    if (needs_barrier && !place.barrier) place.barrier = place.partition->AskForAll();
+    if (needs_barrier && !place.barrier) place.barrier = place.partition->RequestBarrier();
   }
   for (; verified_ < places_.size(); ++verified_) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool is_verified, VerifyPlace(places_[verified_]));
@@ -70,7 +70,8 @@ absl::StatusOr<bool> Cursor::Verify() {
 }
 
 absl::StatusOr<bool> Cursor::VerifyPlace(Place& place) const {
-  const bool is_current = !place.barrier || place.partition->HasArrived(*place.barrier);  // before the log is read
+  const bool is_current =
+      !place.barrier || place.partition->HasReachedBarrier(*place.barrier);  // before the log is read
   store::EventStore& events = place.partition->store();
   if (is_end_) {
     place.position = events.DurableWatermark();

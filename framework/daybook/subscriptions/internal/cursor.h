@@ -45,7 +45,7 @@ class Cursor {
     runtime::Partition* partition = nullptr;
     Position position;
     store::internal::LogMark mark;         // at `position` or earlier
-    std::optional<std::uint64_t> barrier;  // the result of AskForAll
+    std::optional<std::uint64_t> barrier;  // the result of RequestBarrier
   };
 
   absl::StatusOr<bool> VerifyPlace(Place& place) const;

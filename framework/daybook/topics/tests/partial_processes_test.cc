@@ -113,7 +113,7 @@ class PartialProcessesTest : public ::testing::Test {
   }
 
   std::int64_t BalanceOf(std::string_view category, const std::string& key) {
-    const auto loaded = app::internal::EngineCore::Of(*engines_.back()).commander(category).Load(key);
+    const auto loaded = app::internal::EngineCore::Of(*engines_.back()).command_handler(category).Load(key);
     pb::AccountState state;
     const bool is_read = loaded.ok() && state.ParseFromString(dynamic_cast<const v1::ProcessState&>(**loaded).state());
     return is_read ? state.balance() : 0;

@@ -392,7 +392,7 @@ TEST_F(SecondReleaseTest, ACorrectionReachesCachedStates) {
   Stock::factor = 2;
   ASSERT_EQ(Start(), absl::OkStatus());  // the same program, so it takes no sample
   EXPECT_EQ(Do(0, runtime::Withdraw(20))->event_count, 0U);
-  app::internal::EngineCore::Of(*engine_).commander("account").ops()->CorrectFold(1);
+  app::internal::EngineCore::Of(*engine_).command_handler("account").ops()->CorrectFold(1);
   EXPECT_EQ(Do(0, runtime::Withdraw(20))->event_count, 1U);
 }
 

@@ -33,7 +33,7 @@ FoldWatch::FoldWatch(const ServiceParts& parts, Engine& engine, std::string prog
       engine.directory().is_new && (!engine.is_shared() || EngineCore::Of(engine).has_external_events());
   is_new_build_ = !is_empty && record.sampled_by != program_;
   for (const AggregatePart& aggregate : parts.aggregates) {
-    const auto* const ops = EngineCore::Of(engine).commander(aggregate.category).ops();
+    const auto* const ops = EngineCore::Of(engine).command_handler(aggregate.category).ops();
     if (ops == nullptr || aggregate.fold.instance_state != nullptr) continue;  // the framework folds processes
     ops->CorrectFold(record.CorrectionOf(aggregate.category));
     if (EngineCore::Of(engine).has_external_events()) continue;
@@ -85,7 +85,7 @@ absl::Status FoldWatch::CheckSamples(Pacer& pacer) {
       DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, FindInSample(sample, pacer.stop()));
       DAYBOOK_RETURN_IF_ERROR(CorrectStates(aggregate.category, difference));
     }
-    EngineCore::Of(engine_).commander(aggregate.category).ops()->snapshot_revision_min = 0;
+    EngineCore::Of(engine_).command_handler(aggregate.category).ops()->snapshot_revision_min = 0;
   }
   return EngineCore::Of(engine_).has_external_events() ? absl::OkStatus() : engine_.CheckPartitions();
 }
@@ -163,7 +163,7 @@ absl::Status FoldWatch::CheckExternal(const std::string& model, const std::strin
 
 FoldSample FoldWatch::SampleOf(const AggregatePart& aggregate, const std::vector<std::string>& models,
                                Pacer& pacer) const {
-  FoldSample sample = {aggregate, *EngineCore::Of(engine_).commander(aggregate.category).ops(), {}};
+  FoldSample sample = {aggregate, *EngineCore::Of(engine_).command_handler(aggregate.category).ops(), {}};
   for (PartitionId one; one.value() < engine_.partitions().size(); one = one.Next())
     sample.logs.push_back(&engine_.log(one));
   sample.skips = [this](const StreamId& stream) { return !engine_.CheckStream(stream).ok(); };
@@ -205,7 +205,7 @@ absl::Status FoldWatch::CorrectStates(const std::string& category, const std::st
   }
   DAYBOOK_RETURN_IF_ERROR(progress_.Change([&](FoldRecord& record) {
     record.corrected_by[category] = program_;
-    EngineCore::Of(engine_).commander(category).ops()->CorrectFold(record.CorrectionOf(category));
+    EngineCore::Of(engine_).command_handler(category).ops()->CorrectFold(record.CorrectionOf(category));
   }));
   for (const std::string& model : models) {
     auto* const external = projection::internal::RunnerAccess::External(engine_.models(), model);

@@ -41,10 +41,10 @@ using StreamErasures = std::vector<ErasureNote>;  // the pending erasures of one
 // The instance that asked for this sweep may have seen an erasure that is still on its way here.
 void AwaitLogEnds(app::Engine& engine, const std::stop_token& stop) {
   std::map<runtime::Partition*, std::uint64_t> asked;
-  for (runtime::Partition* const partition : engine.partitions()) asked[partition] = partition->AskForAll();
+  for (runtime::Partition* const partition : engine.partitions()) asked[partition] = partition->RequestBarrier();
   const absl::Duration deadline = MonotonicNow() + kReaderWait;
   while (!asked.empty() && MonotonicNow() < deadline && !daybook::internal::WaitForStop(stop, kReaderPoll)) {
-    std::erase_if(asked, [](const auto& one) { return one.first->HasArrived(one.second); });
+    std::erase_if(asked, [](const auto& one) { return one.first->HasReachedBarrier(one.second); });
   }
 }
 

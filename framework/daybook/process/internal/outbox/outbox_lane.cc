@@ -287,12 +287,12 @@ void OutboxLane::Fire(Ticket ticket, Open& open) {
 void OutboxLane::OfferCall(Ticket ticket) {
   Open& open = calls_.at(ticket);
   Destination to = {open.work.action.name, std::nullopt};
-  if (setup_.desk.Knows(to.first)) {
+  if (setup_.limiter.Knows(to.first)) {
     OutsideCall call = CallOfWork(open.work);
-    const std::string& destination = to.second.emplace(DestinationOf(setup_.desk.OptionsOf(to.first), call));
-    if (!queues_.contains(to) && setup_.desk.RoomOf(to.first, destination) > 0)
+    const std::string& destination = to.second.emplace(DestinationOf(setup_.limiter.OptionsOf(to.first), call));
+    if (!queues_.contains(to) && setup_.limiter.RoomOf(to.first, destination) > 0)
       return StartCall(ticket, destination, std::move(call));
-  } else if (setup_.desk.is_complete()) {
+  } else if (setup_.limiter.is_complete()) {
     return HandOver(ticket);  // the runner reports it
   } else if (!queues_.contains(to) && !setup_.own.MayBeDone({log_.options().partition, open.work.position})) {
     Log(LogLevel::kWarning, "an outbox's call waits, because its name has no handler yet",
@@ -309,9 +309,9 @@ void OutboxLane::StartWaitingCalls() {
     for (; !queue.empty(); queue.pop_front()) {
       const Open* const open = Find(queue.front());
       if (open == nullptr || open->stage != Stage::kWaiting) continue;
-      if (!destination && (setup_.desk.Knows(name) || setup_.desk.is_complete())) {
+      if (!destination && (setup_.limiter.Knows(name) || setup_.limiter.is_complete())) {
         OfferCall(queue.front());
-      } else if (destination && setup_.desk.RoomOf(name, *destination) > 0) {
+      } else if (destination && setup_.limiter.RoomOf(name, *destination) > 0) {
         StartCall(queue.front(), *destination, CallOfWork(open->work));
       } else {
         break;
@@ -326,17 +326,17 @@ void OutboxLane::StartCall(Ticket ticket, const std::string& destination, Outsid
   if (setup_.is_withheld(StreamId(setup_.code.category, open.work.key), open.work.id.raw())) return HandOver(ticket);
   Leave(ticket, open, Stage::kInFlight);
   const runtime::internal::StateCopies::Scope copies(&setup_.copies);
-  setup_.desk.Start(open.work.action.name, destination, std::move(call),
-                    daybook::internal::ReadTraceparent(open.work.cause.traceparent), setup_.clock.Monotonic(),
-                    [results = results_, ticket](const absl::StatusOr<OutsideAnswer>& response) {
-                      results->PutWithoutWaking(ticket, response.status());
-                    });
+  setup_.limiter.Start(open.work.action.name, destination, std::move(call),
+                       daybook::internal::ReadTraceparent(open.work.cause.traceparent), setup_.clock.Monotonic(),
+                       [results = results_, ticket](const absl::StatusOr<OutsideAnswer>& response) {
+                         results->PutWithoutWaking(ticket, response.status());
+                       });
 }
 
 // The process manager calls at once, so the first backoff passes here.
 void OutboxLane::FailCall(Ticket ticket, Open& open, const absl::Status& error) {
   const std::string& to = open.work.action.name;
-  const RetryPolicy policy = setup_.desk.OptionsOf(to).retry.value_or(RetryPolicy());
+  const RetryPolicy policy = setup_.limiter.OptionsOf(to).retry.value_or(RetryPolicy());
   setup_.report.NoteCall(StreamId(setup_.code.category, open.work.key), to, error, policy);
   if (!IsRetried(error, policy)) {
     return std::ranges::count(setup_.code.expected_refusals, to) > 0 ? Close(ticket) : HandOver(ticket, error);

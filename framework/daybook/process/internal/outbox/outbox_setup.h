@@ -17,7 +17,7 @@
 #include "daybook/bus/internal/command_router.h"
 #include "daybook/codec/upcasters.h"
 #include "daybook/process/internal/outbox/outbox_process.h"
-#include "daybook/process/internal/runner/call_desk.h"
+#include "daybook/process/internal/runner/call_limiter.h"
 #include "daybook/process/internal/runner/failure_report.h"
 #include "daybook/process/internal/runner/held_work.h"
 #include "daybook/process/internal/runner/own_processes.h"
@@ -35,7 +35,7 @@ struct OutboxSetup {
   const ProcessRunner::CommandSender& send;  // null: the router
   const Clock& clock;
   const OwnProcesses& own;
-  CallDesk& desk;
+  CallLimiter& limiter;
   FailureReport& report;
   ProcessProgress& progress;
   HeldWork& held;

@@ -28,7 +28,7 @@ void CatchUp::Begin() {
   overdue_at_ = MonotonicNow() + kBarrierWait;
   ends_.reset();
   asked_.clear();
-  for (runtime::Partition* const log : *logs_) asked_.push_back(log->AskForAll());
+  for (runtime::Partition* const log : *logs_) asked_.push_back(log->RequestBarrier());
 }
 
 const LogPlaces* CatchUp::Ends() {
@@ -36,7 +36,7 @@ const LogPlaces* CatchUp::Ends() {
   if (ends_.has_value()) return &*ends_;
   for (std::size_t i = 0; i < asked_.size(); ++i) {
     const runtime::Partition& log = *(*logs_)[i];
-    if (log.HasArrived(asked_[i]) || missing_->Has(log.options().partition)) continue;
+    if (log.HasReachedBarrier(asked_[i]) || missing_->Has(log.options().partition)) continue;
     if (MonotonicNow() >= overdue_at_) missing_->NoteOverdue(i, asked_[i]);
     return nullptr;
   }

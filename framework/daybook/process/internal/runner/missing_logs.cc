@@ -13,12 +13,13 @@ void MissingLogs::Look() {
     next_check_ = now + kCheckInterval;
     for (std::size_t i = 0; i < logs_.size(); ++i) {
       if (!barriers_.contains(i) && !store::CheckReachable(logs_[i]->store()).ok())
-        barriers_[i] = logs_[i]->AskForAll();
+        barriers_[i] = logs_[i]->RequestBarrier();
     }
   }
   std::erase_if(barriers_, [this](const auto& entry) {
     runtime::Partition& log = *logs_[entry.first];
-    return !store::IsRemote(log.store()) || (log.HasArrived(entry.second) && store::CheckReachable(log.store()).ok());
+    return !store::IsRemote(log.store()) ||
+           (log.HasReachedBarrier(entry.second) && store::CheckReachable(log.store()).ok());
   });
   partitions_.clear();
   for (const auto& [log, barrier] : barriers_) partitions_.insert(logs_[log]->options().partition);

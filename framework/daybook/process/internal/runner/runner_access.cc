@@ -18,9 +18,11 @@ std::vector<runtime::internal::LeaderWork> RunnerAccess::LeaderWork(const Proces
   return work;
 }
 
-std::vector<std::string> RunnerAccess::HandledCalls(const ProcessRunner& runner) { return runner.impl_->desk.Names(); }
+std::vector<std::string> RunnerAccess::HandledCalls(const ProcessRunner& runner) {
+  return runner.impl_->limiter.Names();
+}
 
-void RunnerAccess::NoteHandlersComplete(ProcessRunner& runner) { runner.impl_->desk.NoteComplete(); }
+void RunnerAccess::NoteHandlersComplete(ProcessRunner& runner) { runner.impl_->limiter.NoteComplete(); }
 
 std::string RunnerAccess::DescribeKept(const ProcessRunner& runner, std::string_view category) {
   const ProcessRunner::Impl::Kind* const kind = runner.impl_->Find(category);

@@ -1,4 +1,4 @@
-// How the runner makes external calls. A call's row moves from the agenda to a CallQueue, and from there to the desk
+// How the runner makes external calls. A call's row moves from the work queue to a CallQueue, and from there to the limiter
 // when its destination has room. After a failure it returns to the queue, so only calls in flight hold a slot.
 #include <algorithm>
 #include <cstddef>
@@ -33,7 +33,7 @@ void ProcessRunner::Impl::ForgetCalls(Kind& kind) {
 }
 
 void ProcessRunner::Impl::CancelCalls(Kind& kind) {
-  for (const std::string& row : kind.agenda->TakeCancelled()) {
+  for (const std::string& row : kind.work->TakeCancelled()) {
     if (const auto busy = kind.busy_calls.find(row); busy != kind.busy_calls.end()) busy->second.is_cancelled = true;
     const auto callee = kind.callees.find(internal::ReadCallee(row));
     if (callee == kind.callees.end()) continue;
@@ -43,12 +43,12 @@ void ProcessRunner::Impl::CancelCalls(Kind& kind) {
 }
 
 void ProcessRunner::Impl::OfferCalls(Kind& kind) {
-  for (const std::string& to : kind.agenda->Callees()) {
+  for (const std::string& to : kind.work->Callees()) {
     Callee& callee = kind.callees[to];
     if (!CheckHandler(kind, to, callee)) continue;
     QueueCalls(kind, to, callee);
     const auto room_of = [&](const std::string& destination) {
-      return callee.is_unhandled ? kCallsAtOnce : std::min(desk.RoomOf(to, destination), kCallsAtOnce);
+      return callee.is_unhandled ? kCallsAtOnce : std::min(limiter.RoomOf(to, destination), kCallsAtOnce);
     };
     for (QueuedCall& call : callee.queue.Take(options.clock->Monotonic(), room_of)) {
       BeginCall(kind, to, std::move(call));
@@ -57,17 +57,17 @@ void ProcessRunner::Impl::OfferCalls(Kind& kind) {
 }
 
 bool ProcessRunner::Impl::CheckHandler(Kind& kind, const std::string& to, Callee& callee) {
-  if (kind.calls == Calls::kTaken && desk.Knows(to)) {
+  if (kind.calls == Calls::kTaken && limiter.Knows(to)) {
     if (!std::exchange(callee.is_unhandled, false)) return true;
     callee.queue.SkipAllBackoffs();
     const absl::MutexLock lock(&mu);
     std::erase(kind.unhandled, to);
     return true;
   }
-  if (callee.is_unhandled || !kind.agenda->HasCall(to)) return callee.is_unhandled;
+  if (callee.is_unhandled || !kind.work->HasCall(to)) return callee.is_unhandled;
   const absl::Duration now = options.clock->Monotonic();
   callee.unhandled_since = std::min(callee.unhandled_since, now);
-  if (now - callee.unhandled_since < kHandlerWait && !(kind.outbox != nullptr && desk.is_complete())) return false;
+  if (now - callee.unhandled_since < kHandlerWait && !(kind.outbox != nullptr && limiter.is_complete())) return false;
   Log(LogLevel::kError, "the calls of a process instance cannot be made, and stay pending",
       {{"process", kind.category}, {"to", to}, {"why", std::string(NoHandlerError(kind, to).message())}});
   callee.is_unhandled = true;
@@ -83,14 +83,14 @@ absl::Status ProcessRunner::Impl::NoHandlerError(const Kind& kind, const std::st
 }
 
 void ProcessRunner::Impl::QueueCalls(Kind& kind, const std::string& to, Callee& callee) {
-  const CallOptions how = desk.OptionsOf(to);
+  const CallOptions how = limiter.OptionsOf(to);
   for (std::size_t rows = 0;; ++rows) {
     callee.memory.Resize(callee.queue.bytes());
     if (!CheckRoom(kind, callee.backlog, to)) return;
     if (rows == kCallsAtOnce) return waker->Wake();
-    std::optional<TodoRow> row = kind.agenda->NextCall(to);
+    std::optional<TodoRow> row = kind.work->NextCall(to);
     if (!row) return;
-    if (kind.busy_calls.contains(row->key)) continue;  // the agenda has restarted
+    if (kind.busy_calls.contains(row->key)) continue;  // the work queue has restarted
     QueuedCall call;
     call.number = internal::ReadCallNumber(row->key);
     if (how.destination_of != nullptr) call.destination = internal::DestinationOf(how, row->value);
@@ -105,10 +105,10 @@ void ProcessRunner::Impl::BeginCall(Kind& kind, const std::string& to, QueuedCal
   const absl::Duration now = options.clock->Monotonic();
   CallQueue& queue = kind.callees[to].queue;
   TodoRow row = {internal::CallRow(to, call.number), std::move(call.row_value)};
-  // The agenda forgets cancellations when it restarts, so a retry checks that its call is still listed.
-  const absl::StatusOr<Agenda::Reading> read =
-      row.value.empty() || call.failures > 0 ? kind.agenda->Read(row) : Agenda::Reading::kFound;
-  if (read.ok() && *read == Agenda::Reading::kGone) {
+  // The work queue forgets cancellations when it restarts, so a retry checks that its call is still listed.
+  const absl::StatusOr<WorkQueue::Reading> read =
+      row.value.empty() || call.failures > 0 ? kind.work->Read(row) : WorkQueue::Reading::kFound;
+  if (read.ok() && *read == WorkQueue::Reading::kGone) {
     kind.held.Release(call.held);
     return waker->Wake();  // its slot is still free
   }
@@ -139,7 +139,7 @@ bool ProcessRunner::Impl::IsWithheld(const StreamId& process, std::string_view c
 
 // An outbox has no code that could react to a failure, so its calls are always retried.
 std::optional<RetryPolicy> ProcessRunner::Impl::PolicyOf(const Kind& kind, std::string_view to) const {
-  const std::optional<RetryPolicy> own_policy = desk.OptionsOf(to).retry;
+  const std::optional<RetryPolicy> own_policy = limiter.OptionsOf(to).retry;
   return own_policy || kind.outbox == nullptr ? own_policy : RetryPolicy();
 }
 
@@ -151,22 +151,22 @@ void ProcessRunner::Impl::MakeCall(Kind& kind, const std::string& row, const std
   StreamId process(kind.category, todo.process_key());
   const std::string cause = internal::TraceOfCall(row, process, partition);
   const runtime::internal::StateCopies::Scope copies(&kind.copies);
-  desk.Start(to, destination, std::move(call), cause, options.clock->Monotonic(),
-             [this, process = std::move(process), made = std::move(*todo.mutable_call()),
-              result = Result{&kind, Side::kCalls, row, absl::OkStatus(), std::nullopt}](
-                 absl::StatusOr<OutsideAnswer> answer) mutable {
-               const auto policy = answer.ok() ? std::nullopt : PolicyOf(*result.kind, made.to());
-               if (!answer.ok()) result.kind->report.NoteCall(process, made.to(), answer.status(), policy);
-               result.unanswered = result.kind->progress->NoteCall(internal::ReadPlace(result.turn).partition,
-                                                                   made.to(), answer.status());
-               if (internal::IsRetried(answer.status(), policy)) {
-                 result.status = answer.status();
-                 result.is_reported = policy.has_value();
-               } else {
-                 result.answer = internal::AnswerTo(made, std::move(answer));
-               }
-               Return(std::move(result));
-             });
+  limiter.Start(to, destination, std::move(call), cause, options.clock->Monotonic(),
+                [this, process = std::move(process), made = std::move(*todo.mutable_call()),
+                 result = Result{&kind, Side::kCalls, row, absl::OkStatus(), std::nullopt}](
+                    absl::StatusOr<OutsideAnswer> answer) mutable {
+                  const auto policy = answer.ok() ? std::nullopt : PolicyOf(*result.kind, made.to());
+                  if (!answer.ok()) result.kind->report.NoteCall(process, made.to(), answer.status(), policy);
+                  result.unanswered = result.kind->progress->NoteCall(internal::ReadPlace(result.turn).partition,
+                                                                      made.to(), answer.status());
+                  if (internal::IsRetried(answer.status(), policy)) {
+                    result.status = answer.status();
+                    result.is_reported = policy.has_value();
+                  } else {
+                    result.answer = internal::AnswerTo(made, std::move(answer));
+                  }
+                  Return(std::move(result));
+                });
 }
 
 void ProcessRunner::Impl::TakeCallResult(Result result) {

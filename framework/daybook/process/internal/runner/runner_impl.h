@@ -15,22 +15,22 @@
 #include "daybook/base/strings.h"
 #include "daybook/process/internal/outbox/outbox_lane.h"
 #include "daybook/process/internal/process_runner.h"
-#include "daybook/process/internal/runner/agenda.h"
 #include "daybook/process/internal/runner/backlog.h"
-#include "daybook/process/internal/runner/call_desk.h"
+#include "daybook/process/internal/runner/call_limiter.h"
 #include "daybook/process/internal/runner/call_queue.h"
 #include "daybook/process/internal/runner/clock_watch.h"
 #include "daybook/process/internal/runner/failure_report.h"
 #include "daybook/process/internal/runner/held_work.h"
 #include "daybook/process/internal/runner/inline_steps.h"
 #include "daybook/process/internal/runner/own_processes.h"
+#include "daybook/process/internal/runner/work_queue.h"
 #include "daybook/runtime/command_batch.h"
 #include "daybook/runtime/internal/state_copies.h"
 
 namespace daybook::process {
 
 struct ProcessRunner::Impl {
-  using Agenda = internal::Agenda;
+  using WorkQueue = internal::WorkQueue;
   using TodoRow = internal::TodoRow;
 
   // What a process does at one time: it takes something, sends a command, or makes a call. A command that cannot be
@@ -82,7 +82,7 @@ struct ProcessRunner::Impl {
     const runtime::internal::AggregateOps* ops = nullptr;
     CommandSender send;  // null: the router
     std::optional<projection::ReadModel> model;
-    std::optional<Agenda> agenda;
+    std::optional<WorkQueue> work;
     std::shared_ptr<internal::InlineSteps> inline_steps;  // null: they are off
     runtime::internal::StateCopies copies;                // for call handlers
     internal::FailureReport report;
@@ -91,7 +91,7 @@ struct ProcessRunner::Impl {
     std::unique_ptr<internal::OutboxSetup> outbox;  // set if this is the process manager of an outbox
     // The runner's thread only.
     std::vector<std::unique_ptr<internal::OutboxLane>> lanes;  // by log; null where another instance leads
-    int begun = 0;                                             // as the agenda
+    int begun = 0;                                             // as the work queue
     std::array<internal::Backlog, kSidesWithTurns> backlogs;   // of the turns
     std::array<Turns, kSidesWithTurns> turns;
     std::multimap<absl::Duration, std::pair<Side, std::string>> retries;
@@ -211,7 +211,7 @@ struct ProcessRunner::Impl {
   internal::OwnProcesses own;
   internal::ClockWatch clock_watch;
   const std::shared_ptr<daybook::internal::Waker> waker = std::make_shared<daybook::internal::Waker>();
-  internal::CallDesk desk{[this] { waker->Wake(); }};
+  internal::CallLimiter limiter{[this] { waker->Wake(); }};
   std::vector<std::unique_ptr<Kind>> kinds;  // fixed once it runs
   // The thread's.
   std::optional<runtime::CommandBatch> batch;

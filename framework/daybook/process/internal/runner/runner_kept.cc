@@ -55,10 +55,10 @@ void ProcessRunner::Impl::RevisitCommands(Kind& kind) {
     if (kept == kind.kept.end()) kept = kind.kept.begin();
     kind.last_revisited = kept->first;
     TodoRow row = {kept->first, ""};
-    const Agenda::Reading read = kind.agenda->Read(row).value_or(Agenda::Reading::kNotYet);
-    if (read == Agenda::Reading::kNotYet) continue;
+    const WorkQueue::Reading read = kind.work->Read(row).value_or(WorkQueue::Reading::kNotYet);
+    if (read == WorkQueue::Reading::kNotYet) continue;
     std::string key(internal::ReadProcessKey(row.value));
-    if (read == Agenda::Reading::kGone || !own.Has(kind.category, key)) {
+    if (read == WorkQueue::Reading::kGone || !own.Has(kind.category, key)) {
       kind.held.Release(kept->second.held);
       kind.kept.erase(kept);
     } else if (!std::exchange(kept->second.is_in_turn, true)) {

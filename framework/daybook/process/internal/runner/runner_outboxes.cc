@@ -84,7 +84,7 @@ absl::Status ProcessRunner::Impl::AttachOutbox(Kind& kind, const internal::Outbo
       LogFailure(kind, failure.process_key, status);
     Hold(kind, handle, internal::InputFrom(place), failure, status);
   };
-  kind.outbox.reset(new internal::OutboxSetup{code, *source, partition, router, kind.send, *options.clock, own, desk,
+  kind.outbox.reset(new internal::OutboxSetup{code, *source, partition, router, kind.send, *options.clock, own, limiter,
                                               kind.report, *kind.progress, kind.held, kind.copies, waker,
                                               std::bind_front(&Impl::IsWithheld, this), hold});
   kind.lanes.resize(own.logs().size());

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/cluster/internal/moving_copy.h"
+#include "daybook/cluster/internal/movable_replica.h"
 #include "daybook/core/strong.h"
 #include "daybook/store/event_store.h"
 

@@ -249,8 +249,8 @@ bus::internal::PublisherRole Publishing::Impl::RoleOf(std::size_t number) {
   if (options.journal.empty()) return role;
   role.transactional_id = absl::StrCat(options.journal, ".publisher.", number);
   role.term = [partition] { return partition->term(); };
-  role.ask_for_all = [partition] { return partition->AskForAll(); };
-  role.has_arrived = [partition](std::uint64_t asked) { return partition->HasArrived(asked); };
+  role.ask_for_all = [partition] { return partition->RequestBarrier(); };
+  role.has_arrived = [partition](std::uint64_t asked) { return partition->HasReachedBarrier(asked); };
   return role;
 }
 

@@ -28,10 +28,10 @@ absl::StatusOr<RecoveredEvents> RecoverFromTopics(const App& app, const KafkaTop
   const ServiceTopics service = ServiceTopicsOf(app, topics);
   runtime::internal::TrialPartition trial(log);
   bus::CommandRouter router;
-  std::vector<std::unique_ptr<app::internal::Commander>> commanders;
+  std::vector<std::unique_ptr<app::internal::CommandHandler>> command_handlers;
   bus::internal::LogRecoveryOptions recovery;
   for (const app::internal::AggregatePart& aggregate : service.aggregates) {
-    commanders.emplace_back(aggregate.open(trial))->AddTo(router);
+    command_handlers.emplace_back(aggregate.open(trial))->AddTo(router);
     if (aggregate.tags) recovery.tagged.push_back(*aggregate.tags);
   }
   recovery.routes = service.routes;

@@ -13,7 +13,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/forwarding/internal/command_links.h"
-#include "daybook/forwarding/internal/remote_copy.h"
+#include "daybook/forwarding/internal/remote_event_store.h"
 #include "daybook/runtime/internal/partition_set.h"
 #include "daybook/runtime/internal/remote_partition.h"
 #include "daybook/runtime/internal/standing_partition.h"
@@ -93,7 +93,7 @@ class CommandServiceLog final : public app::SharedLog {
   // Stopped first, but destroyed after the links: they answer their open calls when they end.
   std::unique_ptr<runtime::Partition> partition_;
   const std::shared_ptr<forwarding::CommandLinks> links_;
-  std::list<forwarding::RemoteCopy> copies_;
+  std::list<forwarding::RemoteEventStore> copies_;
 };
 
 // Not a check of readiness: reads do not need the command service.

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_RUNTIME_INTERNAL_COMMAND_CARRIER_H_
-#define DAYBOOK_RUNTIME_INTERNAL_COMMAND_CARRIER_H_
+#ifndef DAYBOOK_RUNTIME_INTERNAL_COMMAND_TRANSPORT_H_
+#define DAYBOOK_RUNTIME_INTERNAL_COMMAND_TRANSPORT_H_
 
 #include <string>
 #include <string_view>
@@ -21,9 +21,9 @@ struct CommandMessage {
 // Takes commands to other instances (forwarding/internal/command_links.h).
 //
 // Thread safety: every method from any thread.
-class CommandCarrier {
+class CommandTransport {
  public:
-  virtual ~CommandCarrier() = default;
+  virtual ~CommandTransport() = default;
 
   // Has the instance at `address` carry out a command, and calls `done` exactly once with its answer. It returns at
   // once. Commands of one thread to one address arrive in their order.
@@ -39,4 +39,4 @@ absl::StatusOr<CommandOutcome> ParseOutcome(CommandId id, PartitionId partition,
 
 }  // namespace daybook::runtime
 
-#endif  // DAYBOOK_RUNTIME_INTERNAL_COMMAND_CARRIER_H_
+#endif  // DAYBOOK_RUNTIME_INTERNAL_COMMAND_TRANSPORT_H_

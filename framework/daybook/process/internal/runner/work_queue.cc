@@ -1,4 +1,4 @@
-#include "daybook/process/internal/runner/agenda.h"
+#include "daybook/process/internal/runner/work_queue.h"
 
 #include <algorithm>
 
@@ -33,8 +33,8 @@ std::optional<KeyedInputs> KeyedInputsOf(const StepCode& code) {
 
 }  // namespace
 
-Agenda::Agenda(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news, OwnProcesses& own,
-               const Clock& clock, const StepCode& code)
+WorkQueue::WorkQueue(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news,
+                     OwnProcesses& own, const Clock& clock, const StepCode& code)
     : category_(std::move(category)),
       list_(std::move(list)),
       news_(std::move(news)),
@@ -46,7 +46,7 @@ Agenda::Agenda(std::string category, projection::ReadModel list, std::shared_ptr
   news_->SetOrdered(order_ == Order::kCausal);
 }
 
-bool Agenda::Update() {
+bool WorkQueue::Update() {
   ListNews::News news = news_->Take();
   stored_ = std::move(news.stored);
   for (const LogPlace& place : news.missed) RaiseTo(place, shown_);
@@ -64,7 +64,7 @@ bool Agenda::Update() {
   return true;
 }
 
-void Agenda::FollowMissing() {
+void WorkQueue::FollowMissing() {
   const bool has_returned = !std::ranges::includes(own_.missing().partitions(), missing_);
   missing_ = own_.missing().partitions();
   if (!has_returned) return;
@@ -73,7 +73,7 @@ void Agenda::FollowMissing() {
   if (has_held_back_) Begin(shown_);
 }
 
-bool Agenda::HoldsBack(std::string_view process_key) {
+bool WorkQueue::HoldsBack(std::string_view process_key) {
   if (missing_.empty() || order_ == Order::kPerPartition) return false;
   if (keyed_ && keyed_->has_revision) process_key = process_key.substr(0, process_key.rfind('/'));
   const auto is_present = [&](std::string_view category) {
@@ -85,14 +85,14 @@ bool Agenda::HoldsBack(std::string_view process_key) {
   return true;
 }
 
-bool Agenda::HasOwnRows() const {
+bool WorkQueue::HasOwnRows() const {
   for (std::size_t log = 0; log < own_.logs().size(); ++log) {
     if (own_.HasLog(log) && !news_->scopes()->HasLocalRows(own_.logs()[log]->options().partition)) return false;
   }
   return true;
 }
 
-LogPlaces Agenda::StoredInFull() const {
+LogPlaces WorkQueue::StoredInFull() const {
   LogPlaces places;
   for (const LogPlace& place : stored_) {
     if (news_->scopes()->HasLocalRows(place.partition)) places.push_back(place);
@@ -100,7 +100,7 @@ LogPlaces Agenda::StoredInFull() const {
   return places;
 }
 
-void Agenda::Begin(const LogPlaces& told) {
+void WorkQueue::Begin(const LogPlaces& told) {
   ++begun_;
   has_held_back_ = false;
   inputs_.clear();
@@ -121,7 +121,7 @@ void Agenda::Begin(const LogPlaces& told) {
   }
 }
 
-void Agenda::Add(ListNews::Batch batch) {
+void WorkQueue::Add(ListNews::Batch batch) {
   RaiseTo(batch.shown, shown_);
   if (!own_version_) {  // all of it will be read, but reading starts no timers
     for (const TodoRow& row : batch.added) {
@@ -151,7 +151,7 @@ void Agenda::Add(ListNews::Batch batch) {
   for (const std::string& key : batch.removed) Remove(key);
 }
 
-void Agenda::AddCall(TodoRow row, const LogPlace& shown) {
+void WorkQueue::AddCall(TodoRow row, const LogPlace& shown) {
   const std::string_view to = ReadCallee(row.key);
   const auto known = calls_.find(to);
   if (known == calls_.end()) {
@@ -163,7 +163,7 @@ void Agenda::AddCall(TodoRow row, const LogPlace& shown) {
   if (front != known->second.end()) front->second.Add(std::move(row), shown.position);
 }
 
-void Agenda::Remove(const std::string& key) {
+void WorkQueue::Remove(const std::string& key) {
   if (key.starts_with(kDeadlines)) {
     timers_.Remove(key);
     return deadlines_->Remove(key);
@@ -174,7 +174,7 @@ void Agenda::Remove(const std::string& key) {
   for (auto& [partition, calls] : known->second) calls.Remove(key);
 }
 
-Agenda::ByPartition& Agenda::CallsOf(std::string_view to) {
+WorkQueue::ByPartition& WorkQueue::CallsOf(std::string_view to) {
   const auto [calls, is_new] = calls_.try_emplace(std::string(to));
   if (!is_new) return calls->second;
   for (const auto& [partition, commands] : commands_) {
@@ -184,7 +184,7 @@ Agenda::ByPartition& Agenda::CallsOf(std::string_view to) {
   return calls->second;
 }
 
-bool Agenda::IsWaitingForList() const {
+bool WorkQueue::IsWaitingForList() const {
   if (!IsPast(stored_, own_.ends()) || (unread_ && !IsPast(stored_, *unread_))) return true;
   if (deadlines_ && deadlines_->IsWaiting(stored_)) return true;
   const auto is_waiting = [this](const auto& front) { return front.second.IsWaiting(In(front.first, stored_)); };
@@ -196,7 +196,7 @@ bool Agenda::IsWaitingForList() const {
          });
 }
 
-void Agenda::FindCallees() {
+void WorkQueue::FindCallees() {
   std::string begin(kCalls);
   while (true) {
     const auto rows = list_.Scan(begin, kCallsEnd);
@@ -214,7 +214,7 @@ void Agenda::FindCallees() {
   unread_.reset();
 }
 
-std::optional<TodoRow> Agenda::Next(ByPartition& fronts) {
+std::optional<TodoRow> WorkQueue::Next(ByPartition& fronts) {
   ++turn_;
   for (std::size_t i = 0; i < fronts.size(); ++i) {
     auto& [partition, rows] = fronts[(turn_ + i) % fronts.size()];
@@ -224,17 +224,17 @@ std::optional<TodoRow> Agenda::Next(ByPartition& fronts) {
   return std::nullopt;
 }
 
-std::optional<TodoRow> Agenda::NextCommand() { return Next(commands_); }
+std::optional<TodoRow> WorkQueue::NextCommand() { return Next(commands_); }
 
-std::vector<std::string> Agenda::Callees() const {
+std::vector<std::string> WorkQueue::Callees() const {
   std::vector<std::string> all;
   for (const auto& [to, calls] : calls_) all.push_back(to);
   return all;
 }
 
-std::optional<TodoRow> Agenda::NextCall(const std::string& to) { return Next(CallsOf(to)); }
+std::optional<TodoRow> WorkQueue::NextCall(const std::string& to) { return Next(CallsOf(to)); }
 
-bool Agenda::HasCall(const std::string& to) {
+bool WorkQueue::HasCall(const std::string& to) {
   ByPartition& fronts = CallsOf(to);
   return std::any_of(fronts.begin(), fronts.end(), [&](auto& front) {
     front.second.Refill(list_, In(front.first, stored_));
@@ -242,7 +242,7 @@ bool Agenda::HasCall(const std::string& to) {
   });
 }
 
-absl::StatusOr<Agenda::Reading> Agenda::Read(TodoRow& row) const {
+absl::StatusOr<WorkQueue::Reading> WorkQueue::Read(TodoRow& row) const {
   DAYBOOK_ASSIGN_OR_RETURN(std::optional<std::string> value, list_.Get(row.key));
   const LogPlace place = ReadPlace(row.key);
   if (!value) return In(place.partition, stored_) < place.position ? Reading::kNotYet : Reading::kGone;
@@ -250,7 +250,7 @@ absl::StatusOr<Agenda::Reading> Agenda::Read(TodoRow& row) const {
   return Reading::kFound;
 }
 
-std::optional<TodoRow> Agenda::NextDeadline(Timestamp now) {
+std::optional<TodoRow> WorkQueue::NextDeadline(Timestamp now) {
   deadlines_->Refill(list_, now, shown_, stored_);
   while (true) {
     std::optional<std::string> key = deadlines_->TakeDue(now);
@@ -268,7 +268,7 @@ std::optional<TodoRow> Agenda::NextDeadline(Timestamp now) {
   return row;
 }
 
-bool Agenda::HasGivenInputsUpTo(const LogPlaces& ends) const {
+bool WorkQueue::HasGivenInputsUpTo(const LogPlaces& ends) const {
   return std::all_of(inputs_.begin(), inputs_.end(), [&](const Inputs& inputs) {
     if (missing_.contains(inputs.partition)) return true;
     const Position end = In(inputs.partition, ends);
@@ -277,7 +277,7 @@ bool Agenda::HasGivenInputsUpTo(const LogPlaces& ends) const {
   });
 }
 
-std::optional<TodoRow> Agenda::NextInput() {
+std::optional<TodoRow> WorkQueue::NextInput() {
   if (!missing_.empty() && order_ == Order::kCausal && !keyed_) return std::nullopt;  // all instances wait
   while (Inputs* const inputs = FirstInput()) {
     TodoRow row = inputs->rows.Take();
@@ -288,7 +288,7 @@ std::optional<TodoRow> Agenda::NextInput() {
   return std::nullopt;
 }
 
-Agenda::Inputs* Agenda::FirstInput() {
+WorkQueue::Inputs* WorkQueue::FirstInput() {
   Inputs* first = nullptr;
   for (Inputs& inputs : inputs_) {
     if (missing_.contains(inputs.partition)) continue;
@@ -305,17 +305,17 @@ Agenda::Inputs* Agenda::FirstInput() {
   return first != nullptr && CanBeGiven(*first) ? first : nullptr;
 }
 
-bool Agenda::CanBeGiven(const Inputs& inputs) const {
+bool WorkQueue::CanBeGiven(const Inputs& inputs) const {
   return ReadPlace(inputs.rows.first()->key).position <= In(inputs.partition, given_);
 }
 
-bool Agenda::HasMoreInputs() {
+bool WorkQueue::HasMoreInputs() {
   return std::any_of(inputs_.begin(), inputs_.end(), [&](const Inputs& inputs) {
     return !missing_.contains(inputs.partition) && inputs.rows.MayHaveBehind(In(inputs.partition, given_));
   });
 }
 
-void Agenda::FindWhatCanBeGiven() {
+void WorkQueue::FindWhatCanBeGiven() {
   if (order_ == Order::kPerPartition) {
     given_ = causes_ = shown_;
     return;

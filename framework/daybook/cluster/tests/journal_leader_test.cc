@@ -1,4 +1,4 @@
-#include "daybook/cluster/internal/journal_owner.h"
+#include "daybook/cluster/internal/journal_leader.h"
 
 #include <gtest/gtest.h>
 
@@ -21,7 +21,7 @@ namespace {
 
 // A journal as instances write it: somebody begins each term, several may try at the same time, and a former owner
 // writes one more batch.
-class JournalOwnerTest : public ::testing::Test {
+class JournalLeaderTest : public ::testing::Test {
  protected:
   struct Writer {
     WriterEpoch epoch;
@@ -67,7 +67,7 @@ class JournalOwnerTest : public ::testing::Test {
   std::uint64_t writers_ = 0;
 };
 
-TEST_F(JournalOwnerTest, ItIsFoundWhereverItsTermHasBegun) {
+TEST_F(JournalLeaderTest, ItIsFoundWhereverItsTermHasBegun) {
   ExpectFound();  // nobody
   Writer first = Open(WriterEpoch(1));
   ExpectFound();
@@ -82,7 +82,7 @@ TEST_F(JournalOwnerTest, ItIsFoundWhereverItsTermHasBegun) {
   ExpectFound();
 }
 
-TEST_F(JournalOwnerTest, ALateAttemptBehindAVoidBatchIsNotTakenForTheOwner) {
+TEST_F(JournalLeaderTest, ALateAttemptBehindAVoidBatchIsNotTakenForTheOwner) {
   Writer first = Open(WriterEpoch(1));
   Open(WriterEpoch(2));
   Write(first, 3);
@@ -91,7 +91,7 @@ TEST_F(JournalOwnerTest, ALateAttemptBehindAVoidBatchIsNotTakenForTheOwner) {
 }
 
 // As when a network is repaired: each instance that was cut off still had a record to send.
-TEST_F(JournalOwnerTest, LateRecordsOfEarlierTermsDoNotHideTheOwner) {
+TEST_F(JournalLeaderTest, LateRecordsOfEarlierTermsDoNotHideTheOwner) {
   Writer first = Open(WriterEpoch(1));
   Writer second = Open(WriterEpoch(2));
   Open(WriterEpoch(3));
@@ -104,7 +104,7 @@ TEST_F(JournalOwnerTest, LateRecordsOfEarlierTermsDoNotHideTheOwner) {
   ExpectFound();
 }
 
-TEST_F(JournalOwnerTest, ItIsWhoReadsEverythingTakesForTheOwner) {
+TEST_F(JournalLeaderTest, ItIsWhoReadsEverythingTakesForTheOwner) {
   const std::uint64_t seed = std::random_device()();
   std::cout << "seed " << seed << "\n";
   std::mt19937_64 random(seed);

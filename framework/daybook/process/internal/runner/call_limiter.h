@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_PROCESS_INTERNAL_RUNNER_CALL_DESK_H_
-#define DAYBOOK_PROCESS_INTERNAL_RUNNER_CALL_DESK_H_
+#ifndef DAYBOOK_PROCESS_INTERNAL_RUNNER_CALL_LIMITER_H_
+#define DAYBOOK_PROCESS_INTERNAL_RUNNER_CALL_LIMITER_H_
 
 #include <atomic>
 #include <cstddef>
@@ -18,11 +18,11 @@ namespace daybook::process::internal {
 // restart; the to-do list does.
 //
 // Thread safety: every method from any thread.
-class CallDesk {
+class CallLimiter {
  public:
   // `on_room` is called when a full destination accepts calls again.
-  explicit CallDesk(std::function<void()> on_room);
-  ~CallDesk();
+  explicit CallLimiter(std::function<void()> on_room);
+  ~CallLimiter();
 
   // Whoever carries out the calls to this name; it replaces the one before.
   void Add(std::string_view to, CallOptions options, CallHandler handler);
@@ -57,4 +57,4 @@ class CallDesk {
 
 }  // namespace daybook::process::internal
 
-#endif  // DAYBOOK_PROCESS_INTERNAL_RUNNER_CALL_DESK_H_
+#endif  // DAYBOOK_PROCESS_INTERNAL_RUNNER_CALL_LIMITER_H_

@@ -1,4 +1,4 @@
-#include "daybook/cluster/internal/fitness.h"
+#include "daybook/cluster/internal/leader_eligibility.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -93,10 +93,10 @@ std::string FindLinkFault(const std::string& own, const Observation& seen) {
 
 }  // namespace
 
-Fitness::Fitness(std::string address, absl::Duration session_timeout)
+LeaderEligibility::LeaderEligibility(std::string address, absl::Duration session_timeout)
     : address_(std::move(address)), session_(session_timeout) {}
 
-void Fitness::Observe(const Observation& seen, absl::Duration elapsed) {
+void LeaderEligibility::Observe(const Observation& seen, absl::Duration elapsed) {
   ObserveJournal(seen);
   switch (standing_) {
     case Standing::kNew:
@@ -112,7 +112,7 @@ void Fitness::Observe(const Observation& seen, absl::Duration elapsed) {
   can_lead_ = standing_ == Standing::kMember && journal_fault_.ok() && seen.reaches_brokers;
 }
 
-void Fitness::ObserveJournal(const Observation& seen) {
+void LeaderEligibility::ObserveJournal(const Observation& seen) {
   journal_fault_ = seen.journal;
   is_stuck_ = false;
   const auto before = std::exchange(behind_at_, {});
@@ -132,19 +132,19 @@ void Fitness::ObserveJournal(const Observation& seen) {
   }
 }
 
-bool Fitness::HasSuccessor(const PeerStates& peers) const {
+bool LeaderEligibility::HasSuccessor(const PeerStates& peers) const {
   return std::ranges::any_of(peers, [this](const auto& peer) {
     const std::optional<v1::PeerReport>& report = peer.second.report;
     return report && report->can_lead() && report->journal_checks() >= checks_at_fault_.at(peer.first) + kChecksAsProof;
   });
 }
 
-std::string Fitness::DescribeJournalFault() const {
+std::string LeaderEligibility::DescribeJournalFault() const {
   return absl::StrCat(journal_fault_.message(),
                       ", while other instances can. Check its connection and rights at every broker");
 }
 
-std::string Fitness::FindTwin(const Observation& seen) const {
+std::string LeaderEligibility::FindTwin(const Observation& seen) const {
   const std::size_t own_entries = standing_ == Standing::kMember ? 1 : 0;
   if (!seen.members || seen.members->count(address_) <= own_entries) return "";
   return absl::StrCat("the group already has a member at ", address_,
@@ -152,13 +152,13 @@ std::string Fitness::FindTwin(const Observation& seen) const {
                       "--cluster_advertised_address");
 }
 
-void Fitness::ConsiderJoining(const Observation& seen) {
+void LeaderEligibility::ConsiderJoining(const Observation& seen) {
   cause_ = FindTwin(seen);
   if (cause_.empty()) cause_ = FindUnconfirmedLink(address_, seen);
   if (cause_.empty()) Become(Standing::kMember, "");
 }
 
-void Fitness::ConsiderResigning(const Observation& seen, absl::Duration elapsed) {
+void LeaderEligibility::ConsiderResigning(const Observation& seen, absl::Duration elapsed) {
   member_for_ += elapsed;
   const bool is_worse_off = !journal_fault_.ok() && AnyPeerCanLead(seen.peers);
   journal_fault_for_ = is_worse_off ? journal_fault_for_ + elapsed : absl::ZeroDuration();
@@ -174,7 +174,7 @@ void Fitness::ConsiderResigning(const Observation& seen, absl::Duration elapsed)
   }
 }
 
-void Fitness::ConsiderReturning(const Observation& seen, absl::Duration elapsed) {
+void LeaderEligibility::ConsiderReturning(const Observation& seen, absl::Duration elapsed) {
   if (seen.members && seen.members->empty()) return Become(Standing::kMember, "");  // any leader is better than none
   std::string cause = FindUnconfirmedLink(address_, seen);
   if (cause.empty()) cause = FindTwin(seen);
@@ -185,7 +185,7 @@ void Fitness::ConsiderReturning(const Observation& seen, absl::Duration elapsed)
   if (sound_for_ >= probation_) Become(Standing::kMember, "");
 }
 
-void Fitness::Become(Standing standing, std::string cause) {
+void LeaderEligibility::Become(Standing standing, std::string cause) {
   if (standing == Standing::kResigned) {
     const bool is_relapse = member_for_ < session_ * kStableSessions;
     probation_ = is_relapse ? std::clamp(2 * probation_, session_, session_ * kProbationSessionsMax) : session_;

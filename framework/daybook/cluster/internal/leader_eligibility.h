@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CLUSTER_INTERNAL_FITNESS_H_
-#define DAYBOOK_CLUSTER_INTERNAL_FITNESS_H_
+#ifndef DAYBOOK_CLUSTER_INTERNAL_LEADER_ELIGIBILITY_H_
+#define DAYBOOK_CLUSTER_INTERNAL_LEADER_ELIGIBILITY_H_
 
 #include <cstdint>
 #include <map>
@@ -31,11 +31,11 @@ struct Observation {
 // Invariants:
 //   1. It resigns only in favour of a peer that is better off, so a fault that affects all instances leaves a leader.
 //   2. It returns only after the cause has been gone for a while, and waits longer after each relapse.
-class Fitness {
+class LeaderEligibility {
  public:
   enum class Standing : std::uint8_t { kNew, kMember, kResigned };
 
-  Fitness(std::string address, absl::Duration session_timeout);
+  LeaderEligibility(std::string address, absl::Duration session_timeout);
 
   // `elapsed` is the time since the previous observation.
   void Observe(const Observation& seen, absl::Duration elapsed);
@@ -78,4 +78,4 @@ class Fitness {
 
 }  // namespace daybook::cluster::internal
 
-#endif  // DAYBOOK_CLUSTER_INTERNAL_FITNESS_H_
+#endif  // DAYBOOK_CLUSTER_INTERNAL_LEADER_ELIGIBILITY_H_

@@ -1,5 +1,5 @@
 // Instances that have copies of some partitions only. Copies come and go with the instances.
-#include "daybook/cluster/internal/moving_copy.h"
+#include "daybook/cluster/internal/movable_replica.h"
 
 #include <gtest/gtest.h>
 
@@ -115,7 +115,7 @@ class Node {
   bus::CommandRouter router_;
 };
 
-class MovingCopyTest : public ::testing::Test {
+class MovableReplicaTest : public ::testing::Test {
  protected:
   void SetUp() override {
     const absl::Status made = bus_->admin().CreateTopic(JournalTopic("journal", kPartitions, 1), absl::Minutes(1));
@@ -191,7 +191,7 @@ class MovingCopyTest : public ::testing::Test {
   std::vector<std::shared_ptr<Node>> nodes_;  // changed under the lock
 };
 
-TEST_F(MovingCopyTest, EachInstanceHasItsShareAndTakesEveryCommand) {
+TEST_F(MovableReplicaTest, EachInstanceHasItsShareAndTakesEveryCommand) {
   ExpectShares();
   const CommandId id = runtime::IdOf(1, Clock::System().Now());
   const auto at_first = [](Revision revision) { return revision == Revision(1); };
@@ -222,7 +222,7 @@ TEST_F(MovingCopyTest, EachInstanceHasItsShareAndTakesEveryCommand) {
   }
 }
 
-TEST_F(MovingCopyTest, CopiesMoveWithTheInstancesAndNothingIsLostOrDoneTwice) {
+TEST_F(MovableReplicaTest, CopiesMoveWithTheInstancesAndNothingIsLostOrDoneTwice) {
   std::atomic<bool> is_over = false;
   std::atomic<std::uint64_t> done = 0;
   std::vector<std::jthread> clients;
@@ -255,7 +255,7 @@ TEST_F(MovingCopyTest, CopiesMoveWithTheInstancesAndNothingIsLostOrDoneTwice) {
   ExpectShares();
 }
 
-TEST_F(MovingCopyTest, NothingIsRemovedBeforeTheGroupHasSettled) {
+TEST_F(MovableReplicaTest, NothingIsRemovedBeforeTheGroupHasSettled) {
   EndAll();
   nodes_.push_back(std::make_shared<Node>(*bus_, absl::Hours(1)));  // decides everything at first
   EXPECT_TRUE(testing::Eventually([&] { return Copies() == std::vector<int>(kPartitions, 1); }));
@@ -296,7 +296,7 @@ class CountingBus final : public testing::ForwardingBus {
 };
 
 // A journal with one partition, which the test writes to.
-class OneMovingCopyTest : public ::testing::Test {
+class OneMovableReplicaTest : public ::testing::Test {
  protected:
   void SetUp() override { MakeJournal(bus_); }
 
@@ -312,7 +312,7 @@ class OneMovingCopyTest : public ::testing::Test {
   MovingStore store_;
 };
 
-TEST_F(OneMovingCopyTest, TheStoresNeedNoBusOnceTheInstanceIsGone) {
+TEST_F(OneMovableReplicaTest, TheStoresNeedNoBusOnceTheInstanceIsGone) {
   InstanceOptions options;
   options.journal = Journal().topic;
   options.copies = 2;
@@ -322,41 +322,41 @@ TEST_F(OneMovingCopyTest, TheStoresNeedNoBusOnceTheInstanceIsGone) {
   EXPECT_EQ(ReasonOf(store_.Head(StreamId("payee", "1")).status()), "LINK_BROKEN");
 }
 
-TEST_F(OneMovingCopyTest, APeersFilesAreKeptUntilEnoughOtherReplicasAreVerified) {
+TEST_F(OneMovableReplicaTest, APeersFilesAreKeptUntilEnoughOtherReplicasAreVerified) {
   BeginTermAt("peer");
-  std::optional<MovingCopy> copy;
-  MovingCopyOptions options;
+  std::optional<MovableReplica> copy;
+  MovableReplicaOptions options;
   options.replica.follower.journal = Journal();
   options.folders = folders_.Folders();
   options.copies_elsewhere = [] { return 0; };
   options.elsewhere = store::NewMemoryEventStore();
   options.fetch = [&](const auto& /*is_over*/) {
-    copy->SetNeed(MovingCopy::Need::kNone);
+    copy->SetNeed(MovableReplica::Need::kNone);
     return folders_.Folders().open(PartitionId()).status();
   };
   const std::unique_ptr<bus::Producer> producer = *bus_.NewProducer({.name = "journal"});
-  copy.emplace(options, bus_, *producer, *OwnerWatch::Start(bus_, Journal().topic, 1), store_);
-  copy->SetNeed(MovingCopy::Need::kNow);
+  copy.emplace(options, bus_, *producer, *LeaderWatch::Start(bus_, Journal().topic, 1), store_);
+  copy->SetNeed(MovableReplica::Need::kNow);
   EXPECT_TRUE(testing::Eventually([&] { return copy->copy() != nullptr; }));
   copy.reset();
   EXPECT_EQ(folders_.count(), 1U);
 }
 
-TEST_F(OneMovingCopyTest, TheOwnerIsNotForgottenWithTheCopy) {
+TEST_F(OneMovableReplicaTest, TheOwnerIsNotForgottenWithTheCopy) {
   BeginTermAt("former");
-  MovingCopyOptions options;
+  MovableReplicaOptions options;
   options.replica.follower.journal = Journal();
   options.folders = folders_.Folders();
   options.move_after = absl::ZeroDuration();
   options.copies_elsewhere = [] { return 2; };
   options.elsewhere = store::NewMemoryEventStore();
   const std::unique_ptr<bus::Producer> producer = *bus_.NewProducer({.name = "journal"});
-  MovingCopy copy(options, bus_, *producer, *OwnerWatch::Start(bus_, Journal().topic, 1), store_);
-  copy.SetNeed(MovingCopy::Need::kSoon);
+  MovableReplica copy(options, bus_, *producer, *LeaderWatch::Start(bus_, Journal().topic, 1), store_);
+  copy.SetNeed(MovableReplica::Need::kSoon);
   ASSERT_TRUE(testing::Eventually([&] { return copy.copy() != nullptr; }));
   BeginTermAt("present");
   ASSERT_TRUE(testing::Eventually([&] { return copy.owner().address == "present"; }));
-  copy.SetNeed(MovingCopy::Need::kNone);
+  copy.SetNeed(MovableReplica::Need::kNone);
   std::set<std::string> owners;
   EXPECT_TRUE(testing::Eventually([&] {
     owners.insert(copy.owner().address);

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CLUSTER_INTERNAL_OWNER_WATCH_H_
-#define DAYBOOK_CLUSTER_INTERNAL_OWNER_WATCH_H_
+#ifndef DAYBOOK_CLUSTER_INTERNAL_LEADER_WATCH_H_
+#define DAYBOOK_CLUSTER_INTERNAL_LEADER_WATCH_H_
 
 #include <cstddef>
 #include <memory>
@@ -14,7 +14,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "daybook/bus/internal/bus.h"
-#include "daybook/cluster/internal/journal_owner.h"
+#include "daybook/cluster/internal/journal_leader.h"
 #include "daybook/cluster/internal/journal_rules.h"
 #include "daybook/core/strong.h"
 
@@ -23,16 +23,16 @@ namespace daybook::cluster {
 // Knows who decides the partitions of which this instance has no copy. It looks at the end of their journals every two
 // seconds, and at once when somebody doubts what it says.
 //
-//   DAYBOOK_ASSIGN_OR_RETURN(auto owners, OwnerWatch::Start(bus, "payees.journal", 16));
+//   DAYBOOK_ASSIGN_OR_RETURN(auto owners, LeaderWatch::Start(bus, "payees.journal", 16));
 //   owners->Watch(PartitionId(3));
 //   const std::string address = owners->TermOf(PartitionId(3)).address;   // "" = not known yet
 //
 // Thread safety: every method from any thread. The bus outlives the thread, which ends with Stop.
-class OwnerWatch {
+class LeaderWatch {
  public:
   // Errors as bus::Bus::NewConsumer.
-  static absl::StatusOr<std::shared_ptr<OwnerWatch>> Start(bus::Bus& bus, std::string journal, std::size_t partitions);
-  ~OwnerWatch() { Stop(); }
+  static absl::StatusOr<std::shared_ptr<LeaderWatch>> Start(bus::Bus& bus, std::string journal, std::size_t partitions);
+  ~LeaderWatch() { Stop(); }
 
   void Watch(PartitionId partition) ABSL_LOCKS_EXCLUDED(mu_);
   // Looks at it no more.
@@ -58,7 +58,7 @@ class OwnerWatch {
     Term term;
   };
 
-  OwnerWatch(std::unique_ptr<OwnerSearch> search, std::string journal, std::size_t partitions);
+  LeaderWatch(std::unique_ptr<OwnerSearch> search, std::string journal, std::size_t partitions);
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   // The partition to look at now, if there is one.
   std::optional<std::size_t> TakeDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -73,4 +73,4 @@ class OwnerWatch {
 
 }  // namespace daybook::cluster
 
-#endif  // DAYBOOK_CLUSTER_INTERNAL_OWNER_WATCH_H_
+#endif  // DAYBOOK_CLUSTER_INTERNAL_LEADER_WATCH_H_

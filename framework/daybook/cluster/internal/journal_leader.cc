@@ -1,4 +1,4 @@
-#include "daybook/cluster/internal/journal_owner.h"
+#include "daybook/cluster/internal/journal_leader.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_FORWARDING_INTERNAL_REMOTE_COPY_H_
-#define DAYBOOK_FORWARDING_INTERNAL_REMOTE_COPY_H_
+#ifndef DAYBOOK_FORWARDING_INTERNAL_REMOTE_EVENT_STORE_H_
+#define DAYBOOK_FORWARDING_INTERNAL_REMOTE_EVENT_STORE_H_
 
 #include <functional>
 #include <memory>
@@ -27,16 +27,16 @@ struct CopyPlace {
 // A partition as another instance has it, for an instance without a copy: single streams and outcomes. What concerns
 // the whole log, and writing, is refused.
 //
-//   RemoteCopy copy(links, PartitionId(3), {.address = [] { return "10.0.0.2:7000"; }});
+//   RemoteEventStore copy(links, PartitionId(3), {.address = [] { return "10.0.0.2:7000"; }});
 //   DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, copy.Head(stream));
 //
 // Thread safety: as EventStore. Each call waits for an answer, for a second at most. Errors, besides the store's:
 //   kUnavailable, LINK_BROKEN         no instance with a copy answers
 //   kUnavailable, PLACEMENT_DIFFERS   that instance assigns the stream to another partition
 //   kFailedPrecondition               the question needs a copy here
-class RemoteCopy final : public store::EventStore {
+class RemoteEventStore final : public store::EventStore {
  public:
-  RemoteCopy(std::shared_ptr<CommandLinks> links, PartitionId partition, CopyPlace place)
+  RemoteEventStore(std::shared_ptr<CommandLinks> links, PartitionId partition, CopyPlace place)
       : asked_(std::make_shared<const Asked>(Asked{std::move(links), partition, std::move(place)})) {}
 
   std::unique_ptr<store::EventCursor> ReadStream(const StreamId& stream, Revision from,
@@ -74,4 +74,4 @@ class RemoteCopy final : public store::EventStore {
 
 }  // namespace daybook::forwarding
 
-#endif  // DAYBOOK_FORWARDING_INTERNAL_REMOTE_COPY_H_
+#endif  // DAYBOOK_FORWARDING_INTERNAL_REMOTE_EVENT_STORE_H_

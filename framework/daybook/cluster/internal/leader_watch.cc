@@ -1,4 +1,4 @@
-#include "daybook/cluster/internal/owner_watch.h"
+#include "daybook/cluster/internal/leader_watch.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -19,40 +19,40 @@ constexpr absl::Duration kLookPause = absl::Milliseconds(20);
 
 }  // namespace
 
-absl::StatusOr<std::shared_ptr<OwnerWatch>> OwnerWatch::Start(bus::Bus& bus, std::string journal,
-                                                              std::size_t partitions) {
+absl::StatusOr<std::shared_ptr<LeaderWatch>> LeaderWatch::Start(bus::Bus& bus, std::string journal,
+                                                                std::size_t partitions) {
   DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<OwnerSearch> search, OwnerSearch::Open(bus));
-  return std::shared_ptr<OwnerWatch>(new OwnerWatch(std::move(search), std::move(journal), partitions));
+  return std::shared_ptr<LeaderWatch>(new LeaderWatch(std::move(search), std::move(journal), partitions));
 }
 
-OwnerWatch::OwnerWatch(std::unique_ptr<OwnerSearch> search, std::string journal, std::size_t partitions)
+LeaderWatch::LeaderWatch(std::unique_ptr<OwnerSearch> search, std::string journal, std::size_t partitions)
     : search_(std::move(search)),
       journal_(std::move(journal)),
       partitions_(partitions),
       thread_(daybook::internal::StartThread("owner-watch", [this](const std::stop_token& stop) { Run(stop); })) {}
 
-void OwnerWatch::Stop() {
+void LeaderWatch::Stop() {
   thread_.request_stop();
   if (thread_.joinable()) thread_.join();
 }
 
-void OwnerWatch::Watch(PartitionId partition) {
+void LeaderWatch::Watch(PartitionId partition) {
   absl::MutexLock lock(&mu_);
   partitions_[partition.value()].is_wanted = true;
   partitions_[partition.value()].is_doubted = true;
 }
 
-void OwnerWatch::Forget(PartitionId partition) {
+void LeaderWatch::Forget(PartitionId partition) {
   absl::MutexLock lock(&mu_);
   partitions_[partition.value()].is_wanted = false;
 }
 
-void OwnerWatch::Doubt(PartitionId partition) {
+void LeaderWatch::Doubt(PartitionId partition) {
   absl::MutexLock lock(&mu_);
   partitions_[partition.value()].is_doubted = true;
 }
 
-void OwnerWatch::Learn(PartitionId partition, const Term& term) {
+void LeaderWatch::Learn(PartitionId partition, const Term& term) {
   absl::MutexLock lock(&mu_);
   Watched& watched = partitions_[partition.value()];
   if (term.epoch < watched.term.epoch) return;
@@ -60,17 +60,17 @@ void OwnerWatch::Learn(PartitionId partition, const Term& term) {
   watched.learnt_at = MonotonicNow();
 }
 
-Term OwnerWatch::TermOf(PartitionId partition) const {
+Term LeaderWatch::TermOf(PartitionId partition) const {
   absl::MutexLock lock(&mu_);
   return partitions_[partition.value()].term;
 }
 
-absl::Status OwnerWatch::health() const {
+absl::Status LeaderWatch::health() const {
   absl::MutexLock lock(&mu_);
   return health_;
 }
 
-std::optional<std::size_t> OwnerWatch::TakeDue() {
+std::optional<std::size_t> LeaderWatch::TakeDue() {
   // A look can take longer than the time between two looks. So the one that was looked at first comes first.
   const absl::Duration now = MonotonicNow();
   std::optional<std::size_t> due;
@@ -87,7 +87,7 @@ std::optional<std::size_t> OwnerWatch::TakeDue() {
   return due;
 }
 
-void OwnerWatch::Run(const std::stop_token& stop) {
+void LeaderWatch::Run(const std::stop_token& stop) {
   const std::stop_callback wake(stop, [this] { absl::MutexLock lock(&mu_); });  // re-evaluates the condition
   const auto has_work = [&] {
     mu_.AssertReaderHeld();

@@ -1,4 +1,4 @@
-#include "daybook/forwarding/internal/remote_copy.h"
+#include "daybook/forwarding/internal/remote_event_store.h"
 
 #include <cstdint>
 
@@ -28,7 +28,7 @@ class NoSubscription final : public store::Subscription {
 
 }  // namespace
 
-absl::Status RemoteCopy::Asked::Read(const v1::ReadRequest& question, v1::ReadAnswer& answer) const {
+absl::Status RemoteEventStore::Asked::Read(const v1::ReadRequest& question, v1::ReadAnswer& answer) const {
   const std::string address = place.address();
   v1::ReadRequest sent = question;
   sent.set_partition(partition.value());
@@ -49,14 +49,14 @@ absl::Status RemoteCopy::Asked::Read(const v1::ReadRequest& question, v1::ReadAn
                     "LINK_BROKEN");
 }
 
-absl::Status RemoteCopy::Asked::NeedsCopy() const {
+absl::Status RemoteEventStore::Asked::NeedsCopy() const {
   return absl::FailedPreconditionError(
       absl::StrCat("this instance has no replica of partition ", partition.value(),
                    ", because --copies lets it keep only some: query an instance without --copies"));
 }
 
 // Reads on while there are more events than one answer holds.
-class RemoteCopy::Cursor final : public store::EventCursor {
+class RemoteEventStore::Cursor final : public store::EventCursor {
  public:
   Cursor(std::shared_ptr<const Asked> asked, const StreamId& stream, Revision from, store::Direction direction)
       : asked_(std::move(asked)), stream_(stream.text()) {
@@ -116,12 +116,12 @@ class RemoteCopy::Cursor final : public store::EventCursor {
   store::EventView event_;
 };
 
-std::unique_ptr<store::EventCursor> RemoteCopy::ReadStream(const StreamId& stream, Revision from,
-                                                           store::Direction direction) {
+std::unique_ptr<store::EventCursor> RemoteEventStore::ReadStream(const StreamId& stream, Revision from,
+                                                                 store::Direction direction) {
   return std::make_unique<Cursor>(asked_, stream, from, direction);
 }
 
-absl::StatusOr<store::StreamHead> RemoteCopy::Head(const StreamId& stream) {
+absl::StatusOr<store::StreamHead> RemoteEventStore::Head(const StreamId& stream) {
   v1::ReadRequest question;
   v1::ReadRequest::Events& events = *question.mutable_events();
   events.set_stream(stream.text());
@@ -133,7 +133,7 @@ absl::StatusOr<store::StreamHead> RemoteCopy::Head(const StreamId& stream) {
   return store::StreamHead{Revision(answer.events(0).revision()), Position(answer.events(0).position())};
 }
 
-absl::StatusOr<std::optional<store::SnapshotRow>> RemoteCopy::FindSnapshot(const StreamId& stream) {
+absl::StatusOr<std::optional<store::SnapshotRow>> RemoteEventStore::FindSnapshot(const StreamId& stream) {
   v1::ReadRequest question;
   question.set_snapshot_of(stream.text());
   v1::ReadAnswer answer;
@@ -144,7 +144,7 @@ absl::StatusOr<std::optional<store::SnapshotRow>> RemoteCopy::FindSnapshot(const
                             read.state()};
 }
 
-absl::StatusOr<std::optional<store::OutcomeRow>> RemoteCopy::FindOutcome(CommandId id, Timestamp not_before) {
+absl::StatusOr<std::optional<store::OutcomeRow>> RemoteEventStore::FindOutcome(CommandId id, Timestamp not_before) {
   v1::ReadRequest question;
   question.mutable_outcome()->set_command_id(std::string(id.uuid().raw()));
   question.mutable_outcome()->set_not_before_us(not_before.micros());
@@ -154,21 +154,21 @@ absl::StatusOr<std::optional<store::OutcomeRow>> RemoteCopy::FindOutcome(Command
   return store::OutcomeRow{id, Timestamp::FromMicros(answer.outcome().decided_at_us()), answer.outcome().value()};
 }
 
-absl::StatusOr<store::Appended> RemoteCopy::Append(const store::Batch&) { return asked_->NeedsCopy(); }
-absl::Status RemoteCopy::WriteSnapshots(const std::vector<store::SnapshotRow>&) { return asked_->NeedsCopy(); }
-absl::StatusOr<WriterEpoch> RemoteCopy::ClaimEpoch() { return asked_->NeedsCopy(); }
-std::unique_ptr<store::EventCursor> RemoteCopy::ReadAll(Position) {
+absl::StatusOr<store::Appended> RemoteEventStore::Append(const store::Batch&) { return asked_->NeedsCopy(); }
+absl::Status RemoteEventStore::WriteSnapshots(const std::vector<store::SnapshotRow>&) { return asked_->NeedsCopy(); }
+absl::StatusOr<WriterEpoch> RemoteEventStore::ClaimEpoch() { return asked_->NeedsCopy(); }
+std::unique_ptr<store::EventCursor> RemoteEventStore::ReadAll(Position) {
   return std::make_unique<Cursor>(asked_->NeedsCopy());
 }
-std::unique_ptr<store::Subscription> RemoteCopy::Subscribe(Position) {
+std::unique_ptr<store::Subscription> RemoteEventStore::Subscribe(Position) {
   return std::make_unique<NoSubscription>(asked_->NeedsCopy());
 }
-absl::StatusOr<std::vector<store::DeadlineRow>> RemoteCopy::DueDeadlines(Timestamp, std::size_t) {
+absl::StatusOr<std::vector<store::DeadlineRow>> RemoteEventStore::DueDeadlines(Timestamp, std::size_t) {
   return asked_->NeedsCopy();
 }
-absl::StatusOr<std::optional<std::string>> RemoteCopy::FindInputPosition(std::string_view) {
+absl::StatusOr<std::optional<std::string>> RemoteEventStore::FindInputPosition(std::string_view) {
   return asked_->NeedsCopy();
 }
-absl::Status RemoteCopy::CheckTags() const { return asked_->NeedsCopy(); }
+absl::Status RemoteEventStore::CheckTags() const { return asked_->NeedsCopy(); }
 
 }  // namespace daybook::forwarding

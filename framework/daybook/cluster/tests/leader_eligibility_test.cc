@@ -1,5 +1,5 @@
 // Instances that decide together on a simulated network. Each is named by a letter.
-#include "daybook/cluster/internal/fitness.h"
+#include "daybook/cluster/internal/leader_eligibility.h"
 
 #include <gtest/gtest.h>
 
@@ -52,13 +52,14 @@ class SimulatedGroup {
   }
 
   void Step() {
-    for (auto& [name, fitness] : instances_) fitness.Observe(ObservationOf(name), kSimulatedSession / kStepsPerSession);
-    for (const auto& [name, fitness] : instances_) {
+    for (auto& [name, eligibility] : instances_)
+      eligibility.Observe(ObservationOf(name), kSimulatedSession / kStepsPerSession);
+    for (const auto& [name, eligibility] : instances_) {
       const bool was_member = members_.erase(name) > 0;
-      if (fitness.standing() == Fitness::Standing::kMember) members_.insert(name);
+      if (eligibility.standing() == LeaderEligibility::Standing::kMember) members_.insert(name);
       if (was_member && !members_.contains(name)) ++resignations;
       v1::PeerReport report;
-      report.set_can_lead(fitness.can_lead());
+      report.set_can_lead(eligibility.can_lead());
       report.set_journal_checks(reports_[name].journal_checks() + (without_kafka.contains(name) ? 0 : 1));
       for (const auto& [other, unused] : instances_) {
         *(cut.contains(name + other) ? report.add_unreachable() : report.add_reached()) = other;
@@ -69,12 +70,12 @@ class SimulatedGroup {
     was_empty = was_empty || members_.empty();
   }
 
-  std::map<std::string, Fitness> instances_;
+  std::map<std::string, LeaderEligibility> instances_;
   std::map<std::string, v1::PeerReport> reports_;
   std::multiset<std::string> members_;
 };
 
-TEST(FitnessTest, AnInstanceThatNobodyReachesResignsAlone) {
+TEST(LeaderEligibilityTest, AnInstanceThatNobodyReachesResignsAlone) {
   SimulatedGroup group("abc");
   group.cut = {"ba", "ca"};
   EXPECT_EQ(group.Run(1), "abc");
@@ -83,7 +84,7 @@ TEST(FitnessTest, AnInstanceThatNobodyReachesResignsAlone) {
   EXPECT_EQ(group.resignations, 1);
 }
 
-TEST(FitnessTest, EveryCombinationOfCutsSettlesOnConnectedMembersAndHeals) {
+TEST(LeaderEligibilityTest, EveryCombinationOfCutsSettlesOnConnectedMembersAndHeals) {
   const std::vector<std::string> links = {"ab", "ba", "ac", "ca", "bc", "cb"};
   for (std::uint32_t mask = 0; mask < 1U << links.size(); ++mask) {
     SimulatedGroup group("abc");
@@ -102,24 +103,24 @@ TEST(FitnessTest, EveryCombinationOfCutsSettlesOnConnectedMembersAndHeals) {
   }
 }
 
-TEST(FitnessTest, ANewInstanceWaitsWhileItsAddressIsTaken) {
-  Fitness twin("a", kSimulatedSession);
+TEST(LeaderEligibilityTest, ANewInstanceWaitsWhileItsAddressIsTaken) {
+  LeaderEligibility twin("a", kSimulatedSession);
   Observation seen;
   seen.members = std::multiset<std::string>{"a"};
   twin.Observe(seen, kSimulatedSession);
-  EXPECT_EQ(twin.standing(), Fitness::Standing::kNew);
+  EXPECT_EQ(twin.standing(), LeaderEligibility::Standing::kNew);
   seen.members.emplace();
   twin.Observe(seen, kSimulatedSession);
-  EXPECT_EQ(twin.standing(), Fitness::Standing::kMember);
+  EXPECT_EQ(twin.standing(), LeaderEligibility::Standing::kMember);
 }
 
-TEST(FitnessTest, OfTwoHalvesOneStays) {
+TEST(LeaderEligibilityTest, OfTwoHalvesOneStays) {
   SimulatedGroup group("abcd");
   group.cut = {"ab", "ba", "ac", "ca", "db", "bd", "dc", "cd"};
   EXPECT_EQ(group.Run(3), "bc");
 }
 
-TEST(FitnessTest, NobodyResignsWhenAllLoseKafkaEvenIfOneHasNotNoticed) {
+TEST(LeaderEligibilityTest, NobodyResignsWhenAllLoseKafkaEvenIfOneHasNotNoticed) {
   SimulatedGroup group("abc");
   group.without_kafka = {"a", "b", "c"};
   group.idle = {"c"};
@@ -127,7 +128,7 @@ TEST(FitnessTest, NobodyResignsWhenAllLoseKafkaEvenIfOneHasNotNoticed) {
   EXPECT_EQ(group.resignations, 0);
 }
 
-TEST(FitnessTest, AFlappingInstanceStaysOutLongerEachTime) {
+TEST(LeaderEligibilityTest, AFlappingInstanceStaysOutLongerEachTime) {
   SimulatedGroup group("abc");
   for (int i = 0; i < 20; ++i) {
     group.without_kafka = {"a"};

@@ -1,4 +1,4 @@
-#include "daybook/cluster/internal/moving_copy.h"
+#include "daybook/cluster/internal/movable_replica.h"
 
 #include <algorithm>
 #include <utility>
@@ -27,8 +27,8 @@ constexpr int kBarrierBits = 40;
 
 }  // namespace
 
-MovingCopy::MovingCopy(MovingCopyOptions options, bus::Bus& bus, bus::Producer& producer,
-                       std::shared_ptr<OwnerWatch> owners, MovingStore& store)
+MovableReplica::MovableReplica(MovableReplicaOptions options, bus::Bus& bus, bus::Producer& producer,
+                               std::shared_ptr<LeaderWatch> owners, MovingStore& store)
     : options_(std::move(options)),
       bus_(bus),
       producer_(producer),
@@ -40,7 +40,7 @@ MovingCopy::MovingCopy(MovingCopyOptions options, bus::Bus& bus, bus::Producer& 
   thread_ = daybook::internal::StartThread("replica-copy", [this](const std::stop_token& stop) { Run(stop); });
 }
 
-MovingCopy::~MovingCopy() {
+MovableReplica::~MovableReplica() {
   Stop(absl::ZeroDuration());
   [[maybe_unused]] const absl::Status none = partition_.Use(nullptr);
   store_.Use(options_.elsewhere);
@@ -54,30 +54,30 @@ MovingCopy::~MovingCopy() {
 
 // --- What the group says ---------------------------------------------------------------------------------------------
 
-void MovingCopy::SetNeed(Need need) {
+void MovableReplica::SetNeed(Need need) {
   absl::MutexLock lock(&mu_);
   if (std::exchange(need_, need) != need) needed_since_ = MonotonicNow();
 }
 
-void MovingCopy::Announce(std::string address) {
+void MovableReplica::Announce(std::string address) {
   absl::MutexLock lock(&mu_);
   if (copy_ != nullptr) copy_->replica->Announce(address);
   address_ = std::move(address);
 }
 
-void MovingCopy::Assign(bus::Generation generation) {
+void MovableReplica::Assign(bus::Generation generation) {
   absl::MutexLock lock(&mu_);
   assigned_ = generation;
   if (copy_ != nullptr) copy_->replica->Assign(generation);
 }
 
-void MovingCopy::Unassign() {
+void MovableReplica::Unassign() {
   absl::MutexLock lock(&mu_);
   assigned_.reset();
   if (copy_ != nullptr) copy_->replica->Unassign();
 }
 
-void MovingCopy::Fence(const absl::Status& why) {
+void MovableReplica::Fence(const absl::Status& why) {
   absl::MutexLock lock(&mu_);
   failure_ = why;  // so no copy is made or removed any more
   assigned_.reset();
@@ -86,50 +86,50 @@ void MovingCopy::Fence(const absl::Status& why) {
 
 // --- What others ask -------------------------------------------------------------------------------------------------
 
-std::shared_ptr<MovingCopy::Copy> MovingCopy::Complete() const {
+std::shared_ptr<MovableReplica::Copy> MovableReplica::Complete() const {
   absl::MutexLock lock(&mu_);
   return copy_;
 }
 
-std::shared_ptr<store::EventStore> MovingCopy::copy() {
+std::shared_ptr<store::EventStore> MovableReplica::copy() {
   const std::shared_ptr<Copy> copy = Complete();
   return copy == nullptr ? nullptr : std::shared_ptr<store::EventStore>(copy, copy->store.get());
 }
 
-runtime::Owner MovingCopy::owner() const {
+runtime::Owner MovableReplica::owner() const {
   if (const std::shared_ptr<Copy> copy = Complete()) return copy->replica->owner();
   const Term term = owners_->TermOf(number());
   return {.term = term.writer, .address = term.address, .is_here = false};
 }
 
-std::uint64_t MovingCopy::AskForAll() {
+std::uint64_t MovableReplica::RequestBarrier() {
   absl::MutexLock lock(&mu_);
-  return (moves_ << kBarrierBits) + (copy_ == nullptr ? store_.AskPeerForAll() : copy_->replica->AskForAll());
+  return (moves_ << kBarrierBits) + (copy_ == nullptr ? store_.RequestPeerBarrier() : copy_->replica->RequestBarrier());
 }
 
-bool MovingCopy::HasArrived(std::uint64_t asked) const {
+bool MovableReplica::HasReachedBarrier(std::uint64_t asked) const {
   absl::MutexLock lock(&mu_);
   const std::uint64_t first = moves_ << kBarrierBits;
   const std::uint64_t barrier = asked >= first ? asked - first : barrier_at_move_;
-  if (copy_ != nullptr) return copy_->replica->HasArrived(barrier);
-  return store_.HasArrivedAtPeer(barrier) || daybook::internal::SeededBug("barrier_passes_without_replica");
+  if (copy_ != nullptr) return copy_->replica->HasReachedBarrier(barrier);
+  return store_.HasReachedPeerBarrier(barrier) || daybook::internal::SeededBug("barrier_passes_without_replica");
 }
 
-void MovingCopy::RenewBarriers() {
+void MovableReplica::RenewBarriers() {
   ++moves_;
-  barrier_at_move_ = copy_ == nullptr ? store_.AskPeerForAll() : copy_->replica->AskForAll();
+  barrier_at_move_ = copy_ == nullptr ? store_.RequestPeerBarrier() : copy_->replica->RequestBarrier();
 }
 
-absl::Status MovingCopy::health() const {
+absl::Status MovableReplica::health() const {
   absl::MutexLock lock(&mu_);
   if (!failure_.ok() || copy_ == nullptr) return failure_;
   const absl::Status health = copy_->replica->health();
   return health.ok() || damage().ok() ? health : absl::OkStatus();  // the other partitions continue meanwhile
 }
 
-absl::Status MovingCopy::damage() const { return copy_ == nullptr ? closed_damage_ : copy_->replica->damage(); }
+absl::Status MovableReplica::damage() const { return copy_ == nullptr ? closed_damage_ : copy_->replica->damage(); }
 
-PartitionState MovingCopy::state() const {
+PartitionState MovableReplica::state() const {
   using Kind = forwarding::CopyState::Kind;
   std::shared_ptr<Copy> copy;
   PartitionState state;
@@ -156,7 +156,7 @@ PartitionState MovingCopy::state() const {
 
 // --- The thread ------------------------------------------------------------------------------------------------------
 
-void MovingCopy::Run(const std::stop_token& stop) {
+void MovableReplica::Run(const std::stop_token& stop) {
   const std::stop_callback wake(stop, [this] { absl::MutexLock lock(&mu_); });  // re-evaluates the condition
   bool may_have_leftovers = true;
   while (!stop.stop_requested()) {
@@ -183,19 +183,19 @@ void MovingCopy::Run(const std::stop_token& stop) {
   }
 }
 
-void MovingCopy::NoteMove(const absl::Status& result) {
+void MovableReplica::NoteMove(const absl::Status& result) {
   absl::MutexLock lock(&mu_);
   if (std::exchange(move_error_, result) == result || result.ok()) return;
   Log(LogLevel::kWarning, "a partition replica could not be created or removed; retrying",
       {{"partition", static_cast<std::int64_t>(number().value())}, {"error", result.ToString()}});
 }
 
-absl::Status MovingCopy::move_error() const {
+absl::Status MovableReplica::move_error() const {
   absl::MutexLock lock(&mu_);
   return move_error_;
 }
 
-MovingCopy::Step MovingCopy::NextStep() const {
+MovableReplica::Step MovableReplica::NextStep() const {
   const bool is_on_disk = options_.folders.has(number());
   absl::MutexLock lock(&mu_);
   if (!failure_.ok()) return Step::kNothing;
@@ -212,7 +212,7 @@ MovingCopy::Step MovingCopy::NextStep() const {
   return copy_ == nullptr && is_due ? Step::kGet : Step::kNothing;
 }
 
-absl::StatusOr<std::shared_ptr<MovingCopy::Copy>> MovingCopy::Open() const {
+absl::StatusOr<std::shared_ptr<MovableReplica::Copy>> MovableReplica::Open() const {
   auto copy = std::make_shared<Copy>();
   DAYBOOK_ASSIGN_OR_RETURN(copy->store, options_.folders.open(number()));
   if (options_.replica.follower.clock != nullptr) {
@@ -230,13 +230,13 @@ absl::StatusOr<std::shared_ptr<MovingCopy::Copy>> MovingCopy::Open() const {
   return copy;
 }
 
-bool MovingCopy::CatchUp(Replica& replica, const std::function<bool()>& is_over) const {
+bool MovableReplica::CatchUp(Replica& replica, const std::function<bool()>& is_over) const {
   std::optional<std::uint64_t> end;  // asked for once the journal has been read to its end: it grows meanwhile
   absl::Duration log_at = MonotonicNow() + kProgressInterval;
   for (; replica.health().ok() && !is_over(); daybook::internal::Sleep(kWhileReading)) {
-    if (!end && replica.follower().has_caught_up()) end = replica.AskForAll();
+    if (!end && replica.follower().has_caught_up()) end = replica.RequestBarrier();
     // A journal that was recreated a moment ago would give an empty replica, which must not lead.
-    if (end && replica.HasArrived(*end) && replica.follower().term().epoch >= owners_->TermOf(number()).epoch)
+    if (end && replica.HasReachedBarrier(*end) && replica.follower().term().epoch >= owners_->TermOf(number()).epoch)
       return true;
     if (MonotonicNow() < log_at) continue;
     log_at = MonotonicNow() + kProgressInterval;
@@ -247,7 +247,7 @@ bool MovingCopy::CatchUp(Replica& replica, const std::function<bool()>& is_over)
   return false;
 }
 
-void MovingCopy::NoteFailure(const absl::Status& error, const absl::Status& damage) {
+void MovableReplica::NoteFailure(const absl::Status& error, const absl::Status& damage) {
   absl::MutexLock lock(&mu_);
   if (!damage.ok() && options_.fetch_replacement && options_.folders.replace) {
     closed_damage_ = damage;
@@ -256,7 +256,7 @@ void MovingCopy::NoteFailure(const absl::Status& error, const absl::Status& dama
   }
 }
 
-absl::Status MovingCopy::Get(const std::stop_token& stop) {
+absl::Status MovableReplica::Get(const std::stop_token& stop) {
   const bool is_new = !options_.folders.has(number());
   bool may_abandon = is_new;
   const auto is_over = [&] {
@@ -304,7 +304,7 @@ absl::Status MovingCopy::Get(const std::stop_token& stop) {
   return room;
 }
 
-absl::Status MovingCopy::Use(const std::shared_ptr<Copy>& copy) {
+absl::Status MovableReplica::Use(const std::shared_ptr<Copy>& copy) {
   DAYBOOK_RETURN_IF_ERROR(partition_.Use(std::shared_ptr<runtime::Partition>(copy, &copy->replica->partition())));
   store_.Use(std::shared_ptr<store::EventStore>(copy, copy->store.get()));
   owners_->Forget(number());
@@ -318,7 +318,7 @@ absl::Status MovingCopy::Use(const std::shared_ptr<Copy>& copy) {
   return absl::OkStatus();
 }
 
-absl::Status MovingCopy::Replace(const std::stop_token& stop) {
+absl::Status MovableReplica::Replace(const std::stop_token& stop) {
   owners_->Watch(number());
   const auto close_if = [this](const auto& is_due) {
     std::shared_ptr<Copy> copy;
@@ -346,14 +346,14 @@ absl::Status MovingCopy::Replace(const std::stop_token& stop) {
   return absl::OkStatus();
 }
 
-absl::Status MovingCopy::Release(std::shared_ptr<Copy> copy) {
+absl::Status MovableReplica::Release(std::shared_ptr<Copy> copy) {
   store_.Use(options_.elsewhere);
   DAYBOOK_RETURN_IF_ERROR(partition_.Use(nullptr));
   if (copy != nullptr) Close(std::move(copy));
   return absl::OkStatus();
 }
 
-absl::Status MovingCopy::Remove() {
+absl::Status MovableReplica::Remove() {
   if (options_.copies_elsewhere() < options_.copies) return absl::OkStatus();  // later
   // Without the copy, reads go to the owner that the watch knows. It has not looked since the copy was made.
   owners_->Watch(number());
@@ -374,13 +374,13 @@ absl::Status MovingCopy::Remove() {
   return absl::OkStatus();
 }
 
-void MovingCopy::Close(std::shared_ptr<Copy> copy) {
+void MovableReplica::Close(std::shared_ptr<Copy> copy) {
   copy->replica->Stop(absl::ZeroDuration());
   // Its threads must not end it themselves.
   while (copy.use_count() > 1) daybook::internal::Sleep(kWhileReading);
 }
 
-void MovingCopy::Stop(absl::Duration grace) {
+void MovableReplica::Stop(absl::Duration grace) {
   absl::MutexLock stop_lock(&stop_mu_);
   if (thread_.joinable()) {
     thread_.request_stop();

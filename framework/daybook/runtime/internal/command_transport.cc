@@ -1,4 +1,4 @@
-#include "daybook/runtime/internal/command_carrier.h"
+#include "daybook/runtime/internal/command_transport.h"
 
 #include <utility>
 

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CLUSTER_INTERNAL_JOURNAL_OWNER_H_
-#define DAYBOOK_CLUSTER_INTERNAL_JOURNAL_OWNER_H_
+#ifndef DAYBOOK_CLUSTER_INTERNAL_JOURNAL_LEADER_H_
+#define DAYBOOK_CLUSTER_INTERNAL_JOURNAL_LEADER_H_
 
 #include <cstdint>
 #include <map>
@@ -72,4 +72,4 @@ absl::StatusOr<std::string> FindOwner(bus::Bus& bus, const bus::TopicPartition& 
 
 }  // namespace daybook::cluster
 
-#endif  // DAYBOOK_CLUSTER_INTERNAL_JOURNAL_OWNER_H_
+#endif  // DAYBOOK_CLUSTER_INTERNAL_JOURNAL_LEADER_H_

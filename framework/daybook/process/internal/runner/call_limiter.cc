@@ -1,4 +1,4 @@
-#include "daybook/process/internal/runner/call_desk.h"
+#include "daybook/process/internal/runner/call_limiter.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -24,7 +24,7 @@
 
 namespace daybook::process::internal {
 
-struct CallDesk::State {
+struct CallLimiter::State {
   struct Callee {
     CallOptions options;
     CallHandler handler;
@@ -69,31 +69,31 @@ struct CallDesk::State {
   bool stopped ABSL_GUARDED_BY(mu) = false;
 };
 
-CallDesk::CallDesk(std::function<void()> on_room) : state_(std::make_shared<State>()) {
+CallLimiter::CallLimiter(std::function<void()> on_room) : state_(std::make_shared<State>()) {
   state_->on_room = std::move(on_room);
 }
-CallDesk::~CallDesk() { Stop(); }
+CallLimiter::~CallLimiter() { Stop(); }
 
-void CallDesk::Add(std::string_view to, CallOptions options, CallHandler handler) {
+void CallLimiter::Add(std::string_view to, CallOptions options, CallHandler handler) {
   absl::MutexLock lock(&state_->mu);
   State::Callee& callee = state_->callees[std::string(to)];
   callee.options = options;
   callee.handler = std::move(handler);
 }
 
-std::vector<std::string> CallDesk::Names() const {
+std::vector<std::string> CallLimiter::Names() const {
   const absl::MutexLock lock(&state_->mu);
   std::vector<std::string> names;
   for (const auto& [name, callee] : state_->callees) names.push_back(name);
   return names;
 }
 
-bool CallDesk::Knows(std::string_view to) const {
+bool CallLimiter::Knows(std::string_view to) const {
   absl::MutexLock lock(&state_->mu);
   return state_->callees.contains(to);
 }
 
-std::size_t CallDesk::RoomOf(std::string_view to, std::string_view destination) const {
+std::size_t CallLimiter::RoomOf(std::string_view to, std::string_view destination) const {
   absl::MutexLock lock(&state_->mu);
   const auto callee = state_->callees.find(to);
   if (callee == state_->callees.end() || state_->stopped) return 0;
@@ -102,14 +102,14 @@ std::size_t CallDesk::RoomOf(std::string_view to, std::string_view destination) 
   return callee->second.options.in_flight_max - std::min(in_flight, callee->second.options.in_flight_max);
 }
 
-CallOptions CallDesk::OptionsOf(std::string_view to) const {
+CallOptions CallLimiter::OptionsOf(std::string_view to) const {
   absl::MutexLock lock(&state_->mu);
   const auto callee = state_->callees.find(to);
   return callee == state_->callees.end() ? CallOptions() : callee->second.options;
 }
 
-void CallDesk::Start(std::string_view to, const std::string& destination, OutsideCall call, const std::string& cause,
-                     absl::Duration now, AnswerHandler done) {
+void CallLimiter::Start(std::string_view to, const std::string& destination, OutsideCall call, const std::string& cause,
+                        absl::Duration now, AnswerHandler done) {
   std::optional<Span> span =
       NextSpan(cause, SpanKind::kClient, absl::StrCat("call ", ToAbsl(to)), Clock::System().Now());
   const daybook::internal::CurrentTrace trace(span ? span->context : cause);
@@ -143,7 +143,7 @@ void CallDesk::Start(std::string_view to, const std::string& destination, Outsid
   }
 }
 
-void CallDesk::EndLate(absl::Duration now) {
+void CallLimiter::EndLate(absl::Duration now) {
   std::vector<std::uint64_t> late;
   {
     absl::MutexLock lock(&state_->mu);
@@ -163,7 +163,7 @@ void CallDesk::EndLate(absl::Duration now) {
   }
 }
 
-void CallDesk::Stop() {
+void CallLimiter::Stop() {
   decltype(State::open) forgotten;  // destroyed without the lock: a handler may hold anything
   absl::MutexLock lock(&state_->mu);
   state_->stopped = true;

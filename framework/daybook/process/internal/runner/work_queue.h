@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_PROCESS_INTERNAL_RUNNER_AGENDA_H_
-#define DAYBOOK_PROCESS_INTERNAL_RUNNER_AGENDA_H_
+#ifndef DAYBOOK_PROCESS_INTERNAL_RUNNER_WORK_QUEUE_H_
+#define DAYBOOK_PROCESS_INTERNAL_RUNNER_WORK_QUEUE_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -32,17 +32,17 @@ namespace daybook::process::internal {
 // What the processes of one kind that are this instance's own have to do next, from their to-do list. Each row is given
 // once. The caller carries it out, and tries again if that fails.
 //
-//   agenda.Update();
-//   while (std::optional<TodoRow> event = agenda.NextInput()) …
+//   work.Update();
+//   while (std::optional<TodoRow> event = work.NextInput()) …
 //
 // Thread safety: one thread.
 // Invariant: an instance that can have an input in a missing partition gets no input and no step timeout. These stay
 // in the list, which is read again when a partition returns.
-class Agenda {
+class WorkQueue {
  public:
   // `news` follows the list. `own` and `clock` outlive it.
-  Agenda(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news, OwnProcesses& own,
-         const Clock& clock, const StepCode& code);
+  WorkQueue(std::string category, projection::ReadModel list, std::shared_ptr<ListNews> news, OwnProcesses& own,
+            const Clock& clock, const StepCode& code);
 
   // Takes the news. False: nothing can be given yet, because the list does not show what was done for these processes.
   bool Update();
@@ -140,4 +140,4 @@ class Agenda {
 
 }  // namespace daybook::process::internal
 
-#endif  // DAYBOOK_PROCESS_INTERNAL_RUNNER_AGENDA_H_
+#endif  // DAYBOOK_PROCESS_INTERNAL_RUNNER_WORK_QUEUE_H_

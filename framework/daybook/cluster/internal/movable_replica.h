@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CLUSTER_INTERNAL_MOVING_COPY_H_
-#define DAYBOOK_CLUSTER_INTERNAL_MOVING_COPY_H_
+#ifndef DAYBOOK_CLUSTER_INTERNAL_MOVABLE_REPLICA_H_
+#define DAYBOOK_CLUSTER_INTERNAL_MOVABLE_REPLICA_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -16,8 +16,8 @@
 #include "absl/time/time.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/cluster/internal/hosted_partition.h"
+#include "daybook/cluster/internal/leader_watch.h"
 #include "daybook/cluster/internal/moving_store.h"
-#include "daybook/cluster/internal/owner_watch.h"
 #include "daybook/cluster/internal/replica.h"
 #include "daybook/core/strong.h"
 #include "daybook/runtime/internal/moving_partition.h"
@@ -55,7 +55,7 @@ struct CopyFolders {
   std::function<absl::Status(store::EventStore&)> known_damage = {};
 };
 
-struct MovingCopyOptions {
+struct MovableReplicaOptions {
   ReplicaOptions replica;
   CopyFolders folders;
   std::size_t copies = 2;  // so many other instances must have one before this one is removed
@@ -75,7 +75,7 @@ struct MovingCopyOptions {
 // only later, so that a restart of an instance moves nothing. A damaged copy stays until its replacement is verified.
 //
 // Thread safety: every method from any thread. Everything given outlives it.
-class MovingCopy final : public HostedPartition {
+class MovableReplica final : public HostedPartition {
  public:
   enum class Need {
     kUnknown,  // what is there is kept
@@ -84,9 +84,9 @@ class MovingCopy final : public HostedPartition {
     kNone,
   };
 
-  MovingCopy(MovingCopyOptions options, bus::Bus& bus, bus::Producer& producer, std::shared_ptr<OwnerWatch> owners,
-             MovingStore& store);
-  ~MovingCopy() override;
+  MovableReplica(MovableReplicaOptions options, bus::Bus& bus, bus::Producer& producer,
+                 std::shared_ptr<LeaderWatch> owners, MovingStore& store);
+  ~MovableReplica() override;
 
   void SetNeed(Need need) ABSL_LOCKS_EXCLUDED(mu_);
   // OK, or why the last attempt to create or delete the replica failed. It is retried.
@@ -104,8 +104,8 @@ class MovingCopy final : public HostedPartition {
 
   runtime::Owner owner() const override ABSL_LOCKS_EXCLUDED(mu_);
   // Without a replica, the leader is asked. A barrier stays valid when the replica comes or goes.
-  std::uint64_t AskForAll() override ABSL_LOCKS_EXCLUDED(mu_);
-  bool HasArrived(std::uint64_t asked) const override ABSL_LOCKS_EXCLUDED(mu_);
+  std::uint64_t RequestBarrier() override ABSL_LOCKS_EXCLUDED(mu_);
+  bool HasReachedBarrier(std::uint64_t asked) const override ABSL_LOCKS_EXCLUDED(mu_);
 
  private:
   enum class Step { kNothing, kGet, kReplace, kRemove };
@@ -137,10 +137,10 @@ class MovingCopy final : public HostedPartition {
   // Ends it once nobody else uses it.
   static void Close(std::shared_ptr<Copy> copy);
 
-  const MovingCopyOptions options_;
+  const MovableReplicaOptions options_;
   bus::Bus& bus_;
   bus::Producer& producer_;
-  const std::shared_ptr<OwnerWatch> owners_;
+  const std::shared_ptr<LeaderWatch> owners_;
   MovingStore& store_;
   runtime::MovingPartition partition_;
 
@@ -163,4 +163,4 @@ class MovingCopy final : public HostedPartition {
 
 }  // namespace daybook::cluster
 
-#endif  // DAYBOOK_CLUSTER_INTERNAL_MOVING_COPY_H_
+#endif  // DAYBOOK_CLUSTER_INTERNAL_MOVABLE_REPLICA_H_

@@ -2,8 +2,7 @@
 
 usage: comment_filter.py FILE
 
-A header keeps its line numbers, so that Doxygen's links to the source stay right. It is marked as advanced unless
-headers.md links to it.
+A header keeps its line numbers, so that Doxygen's links to the source stay right.
 """
 
 import re
@@ -15,8 +14,6 @@ TRAILING = re.compile(r"""((?:[^"'/]|/(?!/)|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')
 LABEL = re.compile(r" (Thread safety|Errors|Invariants?|Preconditions?)( \(\w+\))?:")
 LIST_ITEM = re.compile(r" +(?:\d+\.|-) ")
 SNIPPET_MARKER = re.compile(r"\s*// \[[\w-]+\]$")
-HEADERS_PAGE = "docs/reference/headers.md"
-ADVANCED = "/// @label{Advanced} Most services do not need this header. The main page lists the usual ones.\n"
 
 
 def prose(text: str) -> str:
@@ -80,13 +77,6 @@ def main_page(text: str) -> str:
     return re.sub(r"^\| \[([\w/]+\.h)\]\([^)]*\) \| (.*?) \|", row, text, flags=re.MULTILINE)
 
 
-def filtered(path: str, text: str, headers_page: str) -> str:
-    if path.endswith(".md"):
-        return main_page(text)
-    is_listed = f"/framework/daybook/{path.rpartition('framework/daybook/')[2]})" in headers_page
-    return header(text) + ("" if is_listed else ADVANCED)
-
-
 if __name__ == "__main__":
-    with open(sys.argv[1], encoding="utf-8") as file, open(HEADERS_PAGE, encoding="utf-8") as page:
-        sys.stdout.buffer.write(filtered(file.name, file.read(), page.read()).encode())
+    with open(sys.argv[1], encoding="utf-8") as file:
+        sys.stdout.buffer.write((main_page if file.name.endswith(".md") else header)(file.read()).encode())

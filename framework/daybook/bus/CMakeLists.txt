@@ -1,7 +1,7 @@
 # The contract, and the bus inside the process.
 daybook_module(bus
   HEADERS internal/admin.h internal/bus.h internal/command_record.h internal/consumer.h internal/membership.h
-          internal/producer.h internal/record.h internal/transaction.h
+          internal/producer.h internal/record.h internal/transaction.h memory/internal/memory_bus.h
   SOURCES internal/admin.cc internal/command_record.cc internal/dead_letter.cc internal/dead_letter_mark.cc
           internal/dead_letter_replay.cc internal/dead_letter_sender.cc internal/dead_letter_topics.cc
           internal/event_record.cc internal/kept_topic.cc internal/new_topic.cc internal/partition_reader.cc

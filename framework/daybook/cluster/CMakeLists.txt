@@ -33,8 +33,8 @@ if(DAYBOOK_BUILD_TESTS)
             tests/journal_import_test.cc tests/journal_leader_test.cc tests/journal_record_test.cc
             tests/journal_rules_test.cc tests/journal_watch_test.cc tests/member_test.cc tests/movable_replica_test.cc
             tests/process_simulation_test.cc tests/replica_tags_test.cc tests/simulated_journal.cc
-            tests/simulation_test.cc tests/announced_address_test.cc tests/leader_eligibility_test.cc tests/backup_support_test.cc
-            tests/peer_logs_test.cc
+            tests/simulation_test.cc tests/announced_address_test.cc tests/leader_eligibility_test.cc
+            tests/backup_support_test.cc tests/peer_logs_test.cc
             tests/placement_test.cc tests/placer_test.cc tests/spread_test.cc
     DEPS daybook::cluster_data daybook::process daybook::testing daybook::testing_bus daybook_test_proto
     SLOW SimulationTest.Nothing*:*LeftOutRuleTest.*:ProcessSimulationTest.*:PartialListTest.After*)

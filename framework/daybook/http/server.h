@@ -57,8 +57,8 @@ struct ServerOptions {
   std::size_t connections_max = 4096;
 
   // Called on the I/O thread after each answer, also for those the server gave itself; must not block or throw. The
-  // requests of a server that has it are also steps of traces (base/internal/trace.h): handlers find their own in the header
-  // traceparent, in place of the caller's.
+  // requests of a server that has it are also steps of traces (base/internal/trace.h): handlers find their own in the
+  // header traceparent, in place of the caller's.
   std::function<void(const Answered&)> on_answered;
 
   // Connections that have sent a part of a request's head: in all (and at most half of connections_max), and from one

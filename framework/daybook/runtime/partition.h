@@ -137,8 +137,8 @@ class Partition {
   // 0: another instance decides this partition, or none. Otherwise this one does, and the number is another one each
   // time it begins to.
   virtual std::uint64_t term() const { return 1; }
-  // Asks for all that any instance has committed before this call. HasReachedBarrier says, by the number that this returns,
-  // whether store() has it.
+  // Asks for all that any instance has committed before this call. HasReachedBarrier says, by the number that this
+  // returns, whether store() has it.
   virtual std::uint64_t RequestBarrier() { return 0; }
   virtual bool HasReachedBarrier(std::uint64_t /*asked*/) const { return true; }
   // Calls `prepare` with the partition that decides, before any later command: now, or, if the log is shared, at the

@@ -10,7 +10,7 @@ daybook_module(store
 # The engine on disk; RocksDB stays in this folder.
 daybook_module(rocks
   HEADERS rocks/rocks_event_reader.h rocks/rocks_event_store.h rocks/rocks_key_value.h
-          rocks/internal/rocks_checkpoint.h
+          rocks/internal/rocks_checkpoint.h rocks/internal/rocks_file_system.h
   SOURCES rocks/rocks_event_store.cc rocks/rocks_key_value.cc rocks/internal/checkpoint.cc
           rocks/internal/committed_mark.cc rocks/internal/crc32c.cc rocks/internal/cursors.cc
           rocks/internal/directory_check.cc rocks/internal/directory_loader.cc rocks/internal/event_reader.cc

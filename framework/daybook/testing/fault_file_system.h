@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "daybook/store/rocks/internal/rocks_file_system.h"
+
 namespace rocksdb {
 class FileSystem;
 }  // namespace rocksdb
@@ -30,7 +32,7 @@ enum class Unsynced {
 // this shows what is durable: killing a process does not, since the page cache survives it.
 //
 //   FaultFileSystem faults;
-//   auto store = store::OpenRocksEventStoreOn(faults.file_system(), options);   // store/rocks/internal/rocks_file_system.h
+//   auto store = store::OpenRocksEventStoreOn(faults.file_system(), options);
 //   … append …
 //   faults.PowerOff();       // nothing reaches the disk any more
 //   store->reset();

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/bus/internal/bus.h"
+#include "daybook/bus/memory/internal/memory_bus.h"
 
 namespace daybook::testing {
 

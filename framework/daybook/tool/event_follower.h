@@ -19,8 +19,8 @@ struct FollowedLog {
 };
 
 // Calls `show` for each selected event that the service at `address` stores from now on, until it returns false. It
-// asks the service (admin/internal/event_page.h) a few times a second. What it finds at once comes in the order in which it was
-// recorded, also from several logs.
+// asks the service (admin/internal/event_page.h) a few times a second. What it finds at once comes in the order in
+// which it was recorded, also from several logs.
 //
 // kUnavailable: the service does not answer any more. Thread safety: a free function.
 absl::Status FollowEvents(const std::string& address, std::vector<FollowedLog> logs, const EventSelection& selection,

@@ -24,7 +24,7 @@ def new_cpp_files() -> frozenset[str]:
 
 
 def files_in(module: str) -> list[str]:
-    return [path for path in all_files() if path.startswith(f"{module}/")]
+    return [path for path in all_files() if path.startswith(new_files.folders_of(module))]
 
 
 @functools.cache

@@ -41,7 +41,8 @@ class Target:
 
     @functools.cached_property
     def own_files(self) -> frozenset[str]:
-        return frozenset(self.sources) | {path for path in self.files if path.startswith(f"{self.module}/")}
+        folders = new_files.folders_of(self.module)
+        return frozenset(self.sources) | {path for path in self.files if path.startswith(folders)}
 
     @property
     def is_test(self) -> bool:

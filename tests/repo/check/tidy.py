@@ -60,7 +60,7 @@ def findings_in(target: Target) -> str:
     for file, command in target.commands.items():
         done = targets.run([PROGRAM, "--quiet", f"--config-file={ROOT / SETTINGS}",
                             "--checks=-clang-analyzer-*,-bugprone-suspicious-include",
-                            f"--header-filter={target.module}/", file,
+                            f"--header-filter={'|'.join(new_files.folders_of(target.module))}", file,
                             "--", "-xc++", *clang_options(command, target.is_test)], RELEASE)
         found = list(relevant(done.stdout, reported_files(target)))
         if done.returncode != 0 and not found:

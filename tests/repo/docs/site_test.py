@@ -5,7 +5,6 @@ import pathlib
 import tempfile
 import unittest
 
-from docs.doxygen.comment_filter import filtered
 from docs.site.content import Api, Content, navigation, with_wide_lists
 
 API = Api("""<tagfile>
@@ -18,7 +17,7 @@ API = Api("""<tagfile>
 def pages_of(document: str) -> dict[str, str]:
     with tempfile.TemporaryDirectory() as folder:
         root = pathlib.Path(folder).resolve()
-        for path, text in {"docs/a.md": document, "app/app.h": "", "host/internal/app.cc": "int a;"}.items():
+        for path, text in {"docs/a.md": document, "app/app.h": "", "app/app.cc": "int a;"}.items():
             (root / path).parent.mkdir(exist_ok=True)
             (root / path).write_text(text, "utf-8")
         return {str(path): data.decode() for path, data in Content(root, API).pages([root / "docs/a.md"])}
@@ -28,15 +27,10 @@ class SiteTest(unittest.TestCase):
     def test_a_public_header_links_to_the_api_reference(self) -> None:
         self.assertEqual(pages_of("[`App`](../app/app.h)"), {"docs/a.md": "[`App`](../api/app_8h.html)\n"})
 
-    def test_a_header_is_advanced_unless_the_page_of_headers_lists_it(self) -> None:
-        page = "| [app/app.h](../../framework/daybook/app/app.h) |"
-        self.assertNotIn("Advanced", filtered("/src/framework/daybook/app/app.h", "", page))
-        self.assertIn("Advanced", filtered("/src/framework/daybook/app/host.h", "", page))
-
     def test_a_linked_source_or_folder_gets_a_page(self) -> None:
         pages = pages_of("[a](../app/app.cc) [b](../app)")
         self.assertEqual(pages["docs/a.md"], "[a](../app/app.cc.source.md) [b](../app.source.md)\n")
-        self.assertIn("cpp\nint a;", pages["host/internal/app.cc.source.md"])
+        self.assertIn("cpp\nint a;", pages["app/app.cc.source.md"])
         self.assertIn("(api/app_8h.html)", pages["app.source.md"])
 
     def test_code_anchors_and_urls_are_unchanged(self) -> None:

@@ -16,7 +16,7 @@ if not __package__:  # started by its path, as editors and Git hooks do
     sys.path[0] = str(pathlib.Path(__file__).resolve().parents[3])
 
 from tests import ROOT
-from tests.repo.lint import layers, raw_log
+from tests.repo.lint import layers, public_headers, raw_log
 from tests.repo.lint.source import Source
 
 LINE_MAX = 120
@@ -26,7 +26,7 @@ EXEMPT_FROM_TIDY = set(pathlib.Path(__file__).with_name("existing_files.txt").re
 
 # (rule, path pattern, reason). One that no longer excuses anything is itself reported.
 ALLOWED = [
-    ("printf", "framework/daybook/base/internal/check.cc", "the last words before an abort go past every buffer and lock"),
+    ("printf", "framework/daybook/base/internal/check.cc", "its last words bypass every buffer and lock"),
     ("printf", "framework/daybook/base/config.cc", "--help goes to standard output, before there is anything to log"),
     ("exit", "framework/daybook/base/config.cc", "--help and a wrong setting end the program before it has begun"),
     ("printf", "framework/daybook/capture/capture.cc", "prints what --dry_run and --missing_rows ask for"),
@@ -36,8 +36,7 @@ ALLOWED = [
     ("clock", "framework/daybook/base/clock.cc", "the one place that reads the machine's clock"),
     ("mutex", "framework/daybook/base/internal/wait.h", "its timeout must follow the monotonic clock"),
     ("example_words", "framework/daybook/app/internal/identifiers.h", "the default of a released struct must stay"),
-    ("raw_id", "framework/daybook/cdc/*.h", "Kafka's partitions are not ours, and are signed 32-bit numbers there"),
-    ("regex", "framework/daybook/cdc/internal/connector_settings.cc", "an operator's patterns, on names of at most 127 bytes"),
+    ("regex", "framework/daybook/cdc/internal/connector_settings.cc", "an operator's patterns, on short names"),
     ("getenv", "tests/system/random/service/*", "it is configured before any flag is parsed"),
     ("sleep", "tests/system/random/service/machine.cc", "it polls memory that another process writes"),
     ("sys_path", "tests/start.py", "it finds the repository for the tests that CTest starts"),
@@ -353,18 +352,6 @@ def lint(paths, allowed=ALLOWED):
     return found, used, count
 
 
-def headers_across_modules(paths):
-    """Maps the framework's headers to the other modules that include them."""
-    used = {}
-    for path in paths:
-        module = layers.module_of(path)
-        if module and path.endswith((".h", ".cc")):
-            for header, owner in re.findall(r'#include "(daybook/(\w+)/.+)"', (ROOT / path).read_text("utf-8")):
-                if owner != module:
-                    used.setdefault(header, set()).add(module)
-    return used
-
-
 def main(arguments):
     if "--list" in arguments:
         for rule, (_, _, instead) in FORBIDDEN.items():
@@ -376,8 +363,8 @@ def main(arguments):
         for entry in ALLOWED:
             if entry not in used:
                 found.append(f"tests/repo/lint/lint.py: ALLOWED: {entry[0]} in {entry[1]} excuses nothing: remove it")
-        for why in layers.check_shared_internal(headers_across_modules(paths)):
-            found.append(f"tests/repo/lint/layers.py: SHARED_INTERNAL: {why}")
+        texts = {path: (ROOT / path).read_text("utf-8", "replace") for path in paths if path.endswith((".h", ".cc"))}
+        found += public_headers.check(texts, (ROOT / public_headers.PAGE).read_text("utf-8"))
         for header in layers.RELEASED_INTERNAL_MEMBERS:
             if f"framework/{header}" not in paths:
                 found.append(f"tests/repo/lint/layers.py: RELEASED_INTERNAL_MEMBERS: {header} is gone: remove it")

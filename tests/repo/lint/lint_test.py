@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-from tests.repo.lint import layers, lint
+from tests.repo.lint import layers, lint, public_headers
 from tests.repo.lint.source import Source
 
 STORE = "framework/daybook/store/memory/log.cc"
@@ -56,35 +56,10 @@ class LayersTest(unittest.TestCase):
         self.red(STORE, '"daybook/testing/spec.h"')
         self.green("framework/daybook/store/tests/x_test.cc", '"daybook/testing/spec.h"')
 
-    def test_internal_headers_stay_inside_their_module(self):
-        self.red("framework/daybook/runtime/x.cc", '"daybook/store/internal/keys.h"')
-        self.green(STORE, '"daybook/store/internal/keys.h"')
-        self.green("tests/fuzz/x.cc", '"daybook/store/internal/keys.h"')
-        self.red("tests/system/x.cc", '"daybook/store/internal/keys.h"')
-        self.red("examples/beneficiary/api/x.cc", '"daybook/http/internal/parser.h"')
+    def test_internal_headers_follow_the_layers(self):
+        self.green("framework/daybook/runtime/x.cc", '"daybook/store/internal/keys.h"')
+        self.red("framework/daybook/app/x.cc", '"daybook/engine/internal/engine_core.h"')
         self.red("framework/daybook/http/x.cc", '"daybook/http/testing/client.h"')
-
-    def test_a_shared_internal_header_is_only_for_the_listed_modules(self):
-        include = '"daybook/store/internal/x.h"'
-        with mock.patch.dict(layers.SHARED_INTERNAL, {"daybook/store/internal/x.h": {"runtime"}}):
-            self.green(STORE, include)
-            self.green("framework/daybook/runtime/x.cc", include)
-            self.red("framework/daybook/bus/x.cc", include)
-            self.red("framework/daybook/bus/tests/x_test.cc", include)
-            self.red("examples/payee/x.cc", include)
-
-    def test_a_stale_entry_of_a_shared_header_is_a_finding(self):
-        def findings(used):
-            return " ".join(layers.check_shared_internal(used, {"a.h": {"app", "bus"}}))
-
-        self.assertEqual(findings({"a.h": {"app", "bus"}}), "")
-        self.assertIn("bus/ does not need its entry for a.h", findings({"a.h": {"app"}}))
-        self.assertIn("no other module includes a.h", findings({"b.h": {"app"}}))
-
-    def test_no_header_includes_the_engines_core(self):
-        self.green("framework/daybook/app/x.cc", f'"{layers.ENGINE_CORE}"')
-        for path in ("framework/daybook/app/x.h", "framework/daybook/app/internal/x.h"):
-            self.assertEqual(rules(path, header(path, f'#include "{layers.ENGINE_CORE}"')), ["layers"], path)
 
     def test_the_domain_knows_core_and_its_messages_only(self):
         domain = "examples/beneficiary/domain/x.cc"
@@ -161,6 +136,35 @@ class LayersTest(unittest.TestCase):
         expected = {name: ", ".join(m for m in names if m in layers.LAYERS[name]) for name in names}
         self.assertEqual({name: text.replace("`", "").strip() for name, text in shown.items() if name in expected},
                          {name: text or "nothing" for name, text in expected.items()})
+
+
+class PublicHeadersTest(unittest.TestCase):
+    def test_the_page_lists_exactly_the_public_headers(self):
+        def findings(*paths):
+            files = dict.fromkeys((f"framework/daybook/{path}" for path in paths), "")
+            return " ".join(public_headers.check_page(files, "[a.h](../../framework/daybook/app/a.h)"))
+
+        self.assertEqual(findings("app/a.h", "app/internal/b.h", "app/tests/c.h", "tool/d.h"), "")
+        self.assertIn("testing/b.h: docs/reference/headers.md does not list", findings("app/a.h", "http/testing/b.h"))
+        self.assertIn("app/a.h is not a public header", findings("app/internal/a.h"))
+
+    def test_an_example_includes_only_public_headers_and_its_remainder(self):
+        def findings(path, **remainder):
+            files = {f"examples/{path}": '#include "daybook/app/internal/a.h"\n'}
+            return " ".join(public_headers.check_examples(files, remainder))
+
+        self.assertIn("is internal", findings("payee/main.cc"))
+        self.assertEqual(findings("payee/tests/a_test.cc"), "")
+        self.assertEqual(findings("payee/main.cc", payee="app/internal/a"), "")
+        self.assertIn("remove it from REMAINDER", findings("payee/main.cc", payee="app/internal/a app/internal/b"))
+
+    def test_a_module_is_limited_without_its_tests(self):
+        def findings(*paths):
+            files = dict.fromkeys((f"framework/daybook/{path}" for path in paths), "\n" * 8000)
+            return " ".join(public_headers.check_module_sizes(files))
+
+        self.assertEqual(findings("app/a.h", "app/tests/b.cc", "api/internal/c.cc"), "")
+        self.assertIn("app/: 16000 lines", findings("app/a.h", "app/internal/b.cc"))
 
 
 class InternalMembersTest(unittest.TestCase):

@@ -39,6 +39,7 @@ from stack.base import Problem, say, shared_length
 from tests import ROOT
 from tests.repo.lint import lint
 
+APP, APP_PARTS = "framework/daybook/app", ("app", "engine", "api", "admin", "host")  # they share their tests
 BUILD = ROOT / "build" / "clang"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "daybook-clang-tidy"
 BY_HAND = "./dev build --clang"
@@ -209,8 +210,15 @@ def read_exempt() -> set[str]:
     return {line for line in lint.EXEMPT_FROM_TIDY if not line.startswith("#")} | UNCOMPILABLE
 
 
+def folders_of(module: str) -> tuple[str, ...]:
+    """Each ends with a slash."""
+    return tuple(f"framework/daybook/{part}/" for part in APP_PARTS) if module == APP else (f"{module}/",)
+
+
 def module_of(path: str) -> str:
-    """The closest folder with a CMakeLists.txt."""
+    """The closest folder with a CMakeLists.txt. The parts of the library `app` count as one."""
+    if path.startswith(folders_of(APP)):
+        return APP
     folders = pathlib.PurePosixPath(path).parents
     return next((str(folder) for folder in folders if (ROOT / folder / "CMakeLists.txt").is_file()), ".")
 

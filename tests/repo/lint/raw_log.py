@@ -11,7 +11,7 @@ CALLERS = {
     "admin/internal/leader_calls.cc": "it reads no events",
     "engine/internal/sealed_cursor.cc": "it reads no events",
     "engine/internal/command_gate.cc": "it reads timelines, and starts partitions",
-    "app/internal/engine/engine_core.*": "it creates the filtered views",
+    "engine/internal/engine_core.*": "it creates the filtered views",
     "engine/internal/log_readers.cc": "it reads no events",
     "engine/internal/ticker.cc": "ticks have no personal values",
     "engine/internal/upgrade/placement_guard.cc": "it reads no payloads",
@@ -34,7 +34,7 @@ CALLERS = {
 }
 ALLOWED = [("raw_log", f"framework/daybook/{path}", why) for path, why in CALLERS.items()]
 
-BELOW_THE_ENGINE = {"store", "runtime", "bus", "process", "cluster", "forwarding", "testing"}
+BELOW_THE_ENGINE = {"store", "runtime", "bus", "kafka", "process", "cluster", "forwarding", "testing"}
 BYPASS = re.compile(r"\bpartitions?\(\)(?:\[[^\]]*\]|\.\w+\(\w*\))?\s*(?:\.|->)store\(\)")
 USE = re.compile(r"\braw_log\(|(?<!engine)(?<!engine_)(?<!engine\(\))(?:\.|->)store\(\)")
 

@@ -15,8 +15,8 @@
 
 namespace daybook::app {
 
-// Serves a program's admin address: /livez, /readyz, /metrics, /version (daybook/observe/internal/admin_endpoints.h) and the
-// endpoints that the program adds.
+// Serves a program's admin address: /livez, /readyz, /metrics, /version (daybook/observe/internal/admin_endpoints.h)
+// and the endpoints that the program adds.
 //
 //   http::Router more;
 //   more.Add(http::Method::kGet, "/status", …);

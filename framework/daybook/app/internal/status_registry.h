@@ -15,7 +15,7 @@ namespace daybook::app::internal {
 
 // Builds /status from the sections that a program's parts register.
 //
-//   HostAccess(host).status().Add("stages.events", [&] { return boost::json::object{{"lag_events", publisher.lag()}}; });
+//   status.Add("stages.events", [&] { return boost::json::object{{"lag_events", publisher.lag()}}; });
 //
 // Thread safety: add sections from one thread, before the page is served. They are then called from any thread.
 // Invariant: objects at the same path are merged. Of other values, the first that is not null is shown, so several

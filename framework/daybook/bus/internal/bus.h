@@ -30,8 +30,8 @@ struct Figure {
 // Gets a client's figures from time to time, on a thread of the bus: quick, and without calling the bus.
 using FiguresHandler = std::function<void(std::span<const Figure>)>;
 
-// Topics of records between processes: Kafka (kafka/internal/kafka_bus.h), or the same within one process for tests and the
-// embedded default (bus/memory/internal/memory_bus.h). testing/internal/bus_contract.h is the suite that both pass.
+// Topics of records between processes: Kafka (kafka/internal/kafka_bus.h), or the same within one process for tests and
+// the embedded default (bus/memory/internal/memory_bus.h). testing/internal/bus_contract.h is the suite that both pass.
 //
 //   std::unique_ptr<Bus> bus = *OpenKafkaBus({.brokers = "127.0.0.1:9092"});
 //   auto consumer = *bus->NewConsumer({.name = "query"});

@@ -52,8 +52,8 @@ struct OwnershipChange {
 };
 
 // Membership of a group whose members share out partitions: of all members exactly one has a partition at a time, as
-// far as a process that was stopped can know. It reads no records (bus/internal/consumer.h does) and it fences nobody: what a
-// lost owner still writes is refused by the transactional producer that the new owner initialises.
+// far as a process that was stopped can know. It reads no records (bus/internal/consumer.h does) and it fences nobody:
+// what a lost owner still writes is refused by the transactional producer that the new owner initialises.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto membership, bus.Join({.group = "gateway", .topics = {"gateway.owner"}}));
 //   while (running) {

@@ -46,8 +46,8 @@ struct Database {
   // The command topic for each stream category, used with --gateway_only.
   std::map<std::string, std::string, std::less<>> command_topics;
   // For data that other systems also write. It is called once for each instance that starts sending commands. The
-  // function that it returns names each command's system of record (bus/internal/source_owner.h), or "" if unknown. May be
-  // empty.
+  // function that it returns names each command's system of record (bus/internal/source_owner.h), or "" if unknown. May
+  // be empty.
   std::function<OwnerOf()> owners;
   // Set it if each row is an aggregate, and the commands must reproduce the tables exactly. Rows then do not wait for
   // their transactions. A row that does not match the catalog is held back, and makes the service unready.

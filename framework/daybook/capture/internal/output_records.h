@@ -14,7 +14,8 @@
 
 namespace daybook::capture {
 
-// What the gateway writes to topics, and reads back. A command is a bus/internal/command_record.h with four extensions more:
+// What the gateway writes to topics, and reads back. A command is a bus/internal/command_record.h with four extensions
+// more:
 // bosinstance (after the database's name), gatewaywriter (Gateway::writer), gatewayaggregate (Command::aggregate, in
 // hexadecimal digits) and gatewayemission. A dead letter is the record as it was read, under the header names of Kafka
 // Connect. docs/internals/formats/gateway.md has every header.

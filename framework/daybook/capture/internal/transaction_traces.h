@@ -9,8 +9,8 @@
 
 namespace daybook::capture {
 
-// Begins a trace for each transaction of a captured database, as far as traces are recorded (base/internal/trace.h). All
-// commands that a transaction causes belong to its trace, whichever gateway sends them.
+// Begins a trace for each transaction of a captured database, as far as traces are recorded (base/internal/trace.h).
+// All commands that a transaction causes belong to its trace, whichever gateway sends them.
 //
 //   options.traceparent = traces.ContextOf(command);
 //

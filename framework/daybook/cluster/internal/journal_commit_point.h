@@ -42,8 +42,8 @@ struct JournalCommitPointOptions {
 // Confirm. A term ends with its first error. The follower, the store and the producer outlive it, and the next commit
 // point and the next Partition use them.
 //
-// Thread safety: as runtime/internal/commit_point.h says; Cancel from any thread. Follower and producer outlive it. A follower
-// has one commit point at a time.
+// Thread safety: as runtime/internal/commit_point.h says; Cancel from any thread. Follower and producer outlive it. A
+// follower has one commit point at a time.
 // Errors, in all of which the term is over:
 //   kAborted, TERM_OVER          another instance has taken over. Of this batch nothing was stored.
 //   kUnavailable, FATE_UNKNOWN   the batch may count, now or later. The next term's Begin settles it.

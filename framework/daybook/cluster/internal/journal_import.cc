@@ -43,7 +43,7 @@ constexpr absl::Duration kTellEvery = absl::Seconds(5);
 // For a rough estimate of the downtime. The two costs add up.
 constexpr std::uint64_t kEventsPerSecond = 40'000;
 constexpr std::uint64_t kBytesPerSecond = 20'000'000;
-constexpr std::string_view kTagNotes = "daybook.tags/";  // runtime/internal/stored_tags.h: about positions of the old log
+constexpr std::string_view kTagNotes = "daybook.tags/";  // stored_tags.h: about positions of the old log
 
 // Returns the position in a command topic, or nullopt if the input is of another kind.
 std::optional<bus::Offset> CommandOffsetOf(const store::InputPosition& input) {

@@ -41,7 +41,8 @@ struct PageRequest {
 // Thread safety: every method from any thread. Only Query and Stop block.
 // Invariants:
 //   1. end() never decreases, and covers every event that was returned.
-//   2. A barrier passes only when a replica has caught up with the journal after RequestBarrier, and end() includes that.
+//   2. A barrier passes only when a replica has caught up with the journal after RequestBarrier, and end() includes
+//      that.
 class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
  public:
   struct Options {

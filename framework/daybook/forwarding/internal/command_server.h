@@ -39,8 +39,8 @@ struct CommandServerOptions {
   std::string journal;
   MakeFolder make_folder;
   RisingClock* clock = nullptr;  // as in CommandLinksOptions
-  // The copy of a partition, which instances without one may read (remote_event_store.h). Null: there is none here. It is
-  // needed until the pointer is gone. Called from any thread; empty: there is none of any.
+  // The copy of a partition, which instances without one may read (remote_event_store.h). Null: there is none here. It
+  // is needed until the pointer is gone. Called from any thread; empty: there is none of any.
   std::function<std::shared_ptr<store::EventStore>(PartitionId partition)> copy_of;
   // Internal to the framework. Set if the callers are query services: fills in everything but the session. Called from
   // any thread.

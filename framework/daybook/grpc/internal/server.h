@@ -66,8 +66,8 @@ struct ServerOptions {
   Reflection reflection = Reflection::kOn;
 
   // Called on one of the library's threads as each call ends; must not block or throw. The calls of a server that has
-  // it are also steps of traces (base/internal/trace.h): methods find their own in the metadata traceparent, in place of the
-  // caller's.
+  // it are also steps of traces (base/internal/trace.h): methods find their own in the metadata traceparent, in place
+  // of the caller's.
   std::function<void(const Answered&)> on_answered;
 
   // Clients that ping more often, while the server sends them nothing, are disconnected.

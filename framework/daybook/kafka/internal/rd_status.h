@@ -18,7 +18,8 @@ absl::Status RdStatus(rd_kafka_resp_err_t error, std::string_view what, std::str
 // If the brokers' ACLs caused `status`, names what is missing: WithRight(status, "Read", "topic orders").
 absl::Status WithRight(const absl::Status& status, std::string_view operation, std::string_view resource);
 
-// RdStatus for an error object, which says besides what a transaction has to do: with the reasons of bus/internal/transaction.h.
+// RdStatus for an error object, which says besides what a transaction has to do: with the reasons of
+// bus/internal/transaction.h.
 absl::Status TransactionStatus(const rd_kafka_error_t* error, std::string_view what);
 
 // Calls `ask` with the time that is left until it says anything but kUnavailable, or the time is over: a broker that

@@ -28,8 +28,8 @@ struct TraceExporterOptions {
   absl::Duration stop_limit = absl::Seconds(2);       // after it, Stop drops what is left
 };
 
-// Takes the spans that this process records (base/internal/trace.h) to a collector, on a thread of its own. Each is also a log
-// line of the level debug, with the trace's id.
+// Takes the spans that this process records (base/internal/trace.h) to a collector, on a thread of its own. Each is
+// also a log line of the level debug, with the trace's id.
 //
 //   TraceExporter exporter({.process = {"payee", "1.2"}, .send = …});
 //   StartTracing({.share = 0.01});

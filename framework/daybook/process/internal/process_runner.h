@@ -101,7 +101,8 @@ struct ProcessRunnerOptions {
 //   2. A process instance handles one input at a time, in order. A failure delays only that instance.
 //   3. Nothing is sent until the to-do list has caught up with the log, both at the start and after each failover.
 //   4. Causally related events of different partitions reach a process instance in the order in which they were
-//      recorded, provided that the partitions share a RisingClock (base/internal/rising_clock.h), and P has no kLocalInputs.
+//      recorded, provided that the partitions share a RisingClock (base/internal/rising_clock.h), and P has no
+//      kLocalInputs.
 //   5. An external call is made at least once, and one response is used. Calls in flight delay only other calls to the
 //      same name and destination. A call that waits for its retry delays none, and retries take turns with new calls.
 class ProcessRunner {

@@ -7,7 +7,8 @@
 #include "daybook/core/internal/log_place.h"
 #include "daybook/core/strong.h"
 
-// Positions in all logs of a projection, each as one number: see Pack in core/internal/log_place.h. Logs are counted from 0.
+// Positions in all logs of a projection, each as one number: see Pack in core/internal/log_place.h. Logs are counted
+// from 0.
 namespace daybook::projection::internal {
 
 inline Position Pack(std::size_t log, Position position) {

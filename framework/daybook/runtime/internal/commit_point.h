@@ -11,8 +11,8 @@
 namespace daybook::runtime {
 
 // The one place where the engines differ: makes a batch durable. Embedded: the synced write of the store. Clustered: a
-// record in the journal, after which the store holds a copy (cluster/internal/journal_commit_point.h). Everything before and
-// after is the same code.
+// record in the journal, after which the store holds a copy (cluster/internal/journal_commit_point.h). Everything
+// before and after is the same code.
 //
 // Thread safety: Begin is called before the partition's threads start. Then they call the rest, one call at a time, in
 // the order of the decisions.

@@ -12,7 +12,7 @@ namespace daybook::runtime {
 // written into the batch that holds what the commands came to: a reader that goes on from the stored position after a
 // crash meets commands that were answered only in front of ones that were not, and never misses one.
 //
-//   class Offsets final : public InputProgress { … };                                 // bus/internal/command_consumer.h has one
+//   class Offsets final : public InputProgress { … };   // bus/internal/command_consumer.h has one
 //   executor.Execute(key, command, {.id = id, .input = CommandInput{offsets, 17}}, done);
 //
 // Thread safety: Decided and position are called on the partition's decider thread, while the reader's own thread does

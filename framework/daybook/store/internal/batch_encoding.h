@@ -9,7 +9,8 @@
 #include "daybook/core/strong.h"
 #include "daybook/store/event_store.h"
 
-// The encoding of a batch in the journal and in continuous backups. cluster/internal/journal_batch.h describes the parameters.
+// The encoding of a batch in the journal and in continuous backups. cluster/internal/journal_batch.h describes the
+// parameters.
 // Thread safety: free functions.
 namespace daybook::store::internal {
 

@@ -154,7 +154,8 @@ absl::StatusOr<LogIdentity> ReadIdentity(Log& log) {
   return LogIdentity{same_form->current(), same_form->starts().front().after};
 }
 
-// The input position that marks a log as a replica of a cluster's journal. cluster/internal/journal_place.h has its format.
+// The input position that marks a log as a replica of a cluster's journal. cluster/internal/journal_place.h has its
+// format.
 inline constexpr std::string_view kJournalSource = "daybook.journal";
 // Marks a log that has left its cluster. Its first byte is not a valid version, so every release refuses to rejoin.
 inline constexpr std::string_view kLeftCluster = "left";

@@ -44,7 +44,8 @@ struct FeedFilter {
   std::string model = {};                            // the name of the read model; "" for other readers
 };
 
-// Internal to the framework: a partition's log on an instance that keeps only some replicas (cluster/internal/moving_store.h).
+// Internal to the framework: a partition's log on an instance that keeps only some replicas
+// (cluster/internal/moving_store.h).
 // Without a replica, it reads from a peer. Reads then block for up to a second, and fail with kUnavailable. Only
 // subscriptions never block beyond their timeout, and wait for an unreachable peer.
 //

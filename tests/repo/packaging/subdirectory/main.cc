@@ -2,11 +2,9 @@
 #include <iostream>
 
 #include "daybook/codec/event_codec.h"
-#include "daybook/testing/internal/seeded_bug.h"
 #include "meter.h"
 
 int main() {
-  const daybook::testing::SeededBug bug("ack_before_sync");  // compiles, although seeded bugs are compiled out
   meter::v1::ReadingTaken taken;
   taken.set_kwh(42);
   const daybook::codec::EventCodec<meter::Meter::Event> codec;

@@ -30,7 +30,8 @@ enum class Stage {
 };
 inline constexpr std::size_t kStages = 6;
 // How long commands take through the stages: as the histograms source_to_query_seconds and query_stage_seconds,
-// and the latest of them for /status. This last step is also recorded in the traces of the commands (base/internal/trace.h).
+// and the latest of them for /status. This last step is also recorded in the traces of the commands
+// (base/internal/trace.h).
 //
 //   LagBoard lags(metrics);
 //   options.on_shown = lags.handler();

@@ -1,5 +1,5 @@
-// How the runner makes external calls. A call's row moves from the work queue to a CallQueue, and from there to the limiter
-// when its destination has room. After a failure it returns to the queue, so only calls in flight hold a slot.
+// How the runner makes external calls. A call's row moves from the work queue to a CallQueue, and from there to the
+// limiter when its destination has room. After a failure it returns to the queue, so only calls in flight hold a slot.
 #include <algorithm>
 #include <cstddef>
 #include <optional>

@@ -22,8 +22,8 @@ struct ClusterImport {
   bool accepts_inconsistent = false;  // `from` may have replicas that are from different moments
 };
 
-// Copies a log into the journal of a cluster (cluster/internal/journal_import.h), and creates the journal topic if it is
-// missing. The first instance of the cluster then uses the data directory in `settings`. The journal starts a new
+// Copies a log into the journal of a cluster (cluster/internal/journal_import.h), and creates the journal topic if it
+// is missing. The first instance of the cluster then uses the data directory in `settings`. The journal starts a new
 // timeline if `from` may lack acknowledged events: if it is a backup, was restored or rolled back, or is a replica of
 // another journal.
 //

@@ -19,7 +19,8 @@ namespace fs = std::filesystem;
 
 namespace {
 
-// A folder that is locked, so that nobody takes it for one that was left (app/internal/checkpoints.h), and removed at the end.
+// A folder that is locked, so that nobody takes it for one that was left (app/internal/checkpoints.h), and removed at
+// the end.
 class OwnFolder {
  public:
   explicit OwnFolder(fs::path path) : path_(std::move(path)) {

@@ -15,7 +15,8 @@
 
 namespace daybook::topics {
 
-// Makes folders with a copy of this instance's stores, from which a new instance can begin (cluster/internal/instance_copy.h).
+// Makes folders with a copy of this instance's stores, from which a new instance can begin
+// (cluster/internal/instance_copy.h).
 //
 //   instance_options.make_folder = [folders] { return folders->Make(); };
 //   …

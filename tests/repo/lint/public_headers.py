@@ -1,0 +1,83 @@
+"""A header is public if and only if the manual's page of headers lists it. Examples include no others."""
+
+import re
+from collections.abc import Iterator, Mapping
+
+PAGE = "docs/reference/headers.md"
+MODULE_LINES_MAX = 15_000
+# The `daybook` command is a program, whose headers are not installed.
+PUBLIC = re.compile(r"framework/(daybook/(?!tool/)(?!.*/(?:internal|tests)/).*\.h)")
+INTERNAL_INCLUDE = re.compile(r'^#include "daybook/(.*/internal/.*)\.h"', re.MULTILINE)
+
+# The internal headers that examples still include outside their tests. Add none: document an API instead.
+REMAINDER = {
+    "archive": """
+        app/internal/json/json_text app/internal/json/status_json app/internal/long_reads bus/internal/bus
+        bus/internal/command_consumer bus/internal/dead_letter bus/internal/dead_letter_box
+        bus/internal/dead_letter_topics http/internal/query observe/internal/lag_watch topics/internal/bus_figures
+        topics/internal/kafka_settings
+    """,
+    "beneficiary": """
+        admin/internal/process_watch api/internal/batch app/internal/access/admission app/internal/conditions
+        app/internal/data_directory app/internal/edge_settings app/internal/history app/internal/html_text
+        app/internal/identifiers app/internal/json/canonical_json app/internal/json/json_fields
+        app/internal/json/json_text app/internal/long_reads app/internal/operation app/internal/write_head
+        base/internal/check base/internal/secret_file base/internal/shape base/internal/url base/internal/uuid_source
+        capture/internal/database codec/internal/envelope grpc/internal/server grpc/internal/status
+        http/internal/admin_access http/internal/query observe/internal/program process/internal/process_aggregate
+    """,
+    "consolidation": """
+        app/internal/host_access app/internal/json/json_text base/internal/check bus/internal/dead_letter_box
+        capture/internal/database cdc/internal/connector_settings cdc/internal/value codec/internal/envelope
+    """,
+    "mongo_outbox": """
+        app/internal/edge_settings app/internal/json/json_text base/internal/check base/internal/secret_file
+        base/internal/uuid_source bus/internal/bus bus/internal/dead_letter bus/internal/dead_letter_topics
+        kafka/internal/kafka_bus observe/internal/health observe/internal/program_settings
+        observe/internal/shutdown_signal topics/internal/kafka_settings
+    """,
+    "transfers": """
+        app/internal/json/json_text base/internal/check bus/internal/command_record
+    """,
+}
+
+
+def check_page(files: Mapping[str, str], page: str) -> Iterator[str]:
+    listed = set(re.findall(r"\]\(\.\./\.\./framework/(daybook/[\w/]+\.h)\)", page))
+    public = {found[1] for path in files if (found := PUBLIC.fullmatch(path))}
+    for header in sorted(public - listed):
+        yield f"framework/{header}: {PAGE} does not list it: move it to internal/, or document it"
+    for header in sorted(listed - public):
+        yield f"{PAGE}: {header} is not a public header: remove it"
+
+
+def check_examples(files: Mapping[str, str], remainder: Mapping[str, str]) -> Iterator[str]:
+    unused = {(example, header) for example, headers in remainder.items() for header in headers.split()}
+    allowed = frozenset(unused)
+    for path, text in files.items():
+        if not path.startswith("examples/") or "/tests/" in path:
+            continue
+        example = path.split("/")[1]
+        for header in INTERNAL_INCLUDE.findall(text):
+            unused.discard((example, header))
+            if (example, header) not in allowed:
+                yield f"{path}: daybook/{header}.h is internal: an example uses only what the manual shows"
+    for example, header in sorted(unused):
+        yield f"examples/{example} does not include daybook/{header}.h: remove it from REMAINDER"
+
+
+def check_module_sizes(files: Mapping[str, str]) -> Iterator[str]:
+    lines: dict[str, int] = {}
+    for path, text in files.items():
+        if (module := re.match(r"framework/daybook/\w+/", path)) and "/tests/" not in path:
+            lines[module[0]] = lines.get(module[0], 0) + text.count("\n")
+    for folder, count in lines.items():
+        if count > MODULE_LINES_MAX:
+            yield f"{folder}: {count} lines, more than {MODULE_LINES_MAX}: split it by subject"
+
+
+def check(files: Mapping[str, str], page: str) -> Iterator[str]:
+    """`files` has the text of every C++ file, by its path."""
+    yield from check_page(files, page)
+    yield from check_examples(files, REMAINDER)
+    yield from check_module_sizes(files)

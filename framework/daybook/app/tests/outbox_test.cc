@@ -389,7 +389,7 @@ class WaitingWorkTest : public OutboxTest {
     daybook::app::Settings settings;
     settings.plan_upgrade = directory_.path();
     std::ostringstream out;
-    const absl::Status planned = PrintUpgradePlan(Billing().parts(), {calls}, settings, out);
+    const absl::Status planned = PrintUpgradePlan(daybook::app::internal::PartsOf(Billing()), {calls}, settings, out);
     return out.str() + planned.ToString();
   }
   daybook::http::testing::Client Admin() const { return daybook::http::testing::Client(running_->admin_port()); }
@@ -500,6 +500,30 @@ TEST_F(WaitingWorkTest, AProcessManagerThatTheSettingsDisableIsRefusedOnceEachTi
     Open(counting(std::nullopt));
     options_.accept_schema_changes.clear();
     Open(counting(std::nullopt));
+  }
+}
+
+TEST_F(WaitingWorkTest, ADisabledProcessManagerIsRefusedAlsoWithoutReadModels) {
+  const auto counting = [](std::optional<process::From> from) {
+    return std::move(RenamedBilling().ProcessIf<Counting, Invoice>([from] { return from; }));
+  };
+  for (const process::From from : {process::From::kBeginning, process::From::kNow}) {
+    engine_.reset();
+    std::filesystem::remove_all(directory_.path());
+    Open(counting(from));
+    Issue("a");
+    engine_.reset();
+    std::filesystem::remove_all(directory_.path() + "/read-models");
+    for (int start = 0; start < 2; ++start) {
+      EXPECT_THAT(TryOpen(counting(std::nullopt)).ToString(),
+                  AllOf(HasSubstr("the settings disable"), HasSubstr("--accept_schema_changes=counting")));
+    }
+    options_.accept_schema_changes = {"counting"};
+    Open(counting(std::nullopt));
+    options_.accept_schema_changes.clear();
+    Open(counting(std::nullopt));
+    Open(counting(from));
+    EXPECT_THAT(TryOpen(counting(std::nullopt)).ToString(), HasSubstr("the settings disable"));
   }
 }
 

@@ -281,7 +281,7 @@ TEST_F(PolicyTest, AKeyThatASenderReusesForAnotherClientIsNamedAsTheCause) {
 }
 
 TEST(PolicyUpgradeTest, AStoredOutcomeWithoutASenderFollowsTheState) {
-  const internal::AccessRules access(WithProtect().parts());
+  const internal::AccessRules access(internal::PartsOf(WithProtect()));
   v1::WalletState state;
   state.set_owner("ann");
   const runtime::CommandOutcome without_sender = {.stream = {"wallet", "w"}};
@@ -308,14 +308,14 @@ TEST(PolicyReportTest, ItNamesTheInputsWithoutRules) {
   settings.roles.Declare(internal::ProcessRole::kConsumer, "consume_commands");
   settings.roles.Declare(internal::ProcessRole::kListener, "listen");
   std::ostringstream out;
-  EXPECT_EQ(internal::PrintAccess(WithProtect().parts(), {}, settings, out), absl::OkStatus());
+  EXPECT_EQ(internal::PrintAccess(internal::PartsOf(WithProtect()), {}, settings, out), absl::OkStatus());
   EXPECT_THAT(out.str(), AllOf(HasSubstr("No rule applies to:\n  command topics"), HasSubstr("\n  listeners")));
 }
 
 TEST(PolicyReportTest, ItListsEachUseWithItsRule) {
   App app = WithProtect();
   std::ostringstream out;
-  EXPECT_FALSE(internal::PrintAccess(AddStatement(app).parts(), {subscriptions::Serve()}, {}, out).ok());
+  EXPECT_FALSE(internal::PrintAccess(internal::PartsOf(AddStatement(app)), {subscriptions::Serve()}, {}, out).ok());
   for (const std::string use :
        {":debit", "GET /wallets", "history", "any WalletState rows", "Try wallet CloseWallet"}) {
     EXPECT_THAT(out.str(), ::testing::ContainsRegex(use + " +the role staff, or the caller in owner\n"));

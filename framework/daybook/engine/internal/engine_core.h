@@ -23,6 +23,7 @@ class ExternalWriters;
 
 namespace daybook::app::internal {
 
+class AccessRules;
 class LateChecks;
 class PeerChannel;
 

@@ -11,6 +11,7 @@
 
 namespace daybook::app::internal {
 
+class CommandGate;
 class PlacementGuard;
 
 // What a backend has opened. It is constant once the engine is open.

@@ -168,7 +168,7 @@ absl::Status QueryRole::PrepareDirectory(const app::DataDirectory& directory, ap
 }
 
 absl::Status QueryRole::Configure(app::EngineOptions& engine, app::Host& host) {
-  const app::internal::ServiceParts& parts = *engine.parts;
+  const app::internal::ServiceParts& parts = *engine.hooks.parts;
   DAYBOOK_RETURN_IF_ERROR(CheckQueryRole(options_, parts, engine.data_dir));
   expected_.addresses = options_.writes.addresses();
   expected_.supplies_events = is_direct();

@@ -8,7 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/civil_time.h"
-#include "daybook/cdc/internal/value.h"
+#include "daybook/cdc/table_schema.h"
 
 namespace tables {
 namespace {

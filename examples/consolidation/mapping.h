@@ -2,7 +2,7 @@
 #define DAYBOOK_CONSOLIDATION_MAPPING_H_
 
 #include "absl/status/statusor.h"
-#include "daybook/capture/internal/database.h"
+#include "daybook/capture/capture.h"
 #include "tables/v1/plan.pb.h"
 
 namespace tables {

@@ -14,7 +14,6 @@
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/bus/internal/command_record.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/http/server.h"
 #include "daybook/topics/kafka.h"

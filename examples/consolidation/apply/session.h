@@ -9,7 +9,7 @@
 #include "consolidation/apply/batch.h"
 #include "consolidation/apply/destination.h"
 #include "daybook/app/engine.h"
-#include "daybook/capture/internal/database.h"
+#include "daybook/capture/capture.h"
 
 namespace tables::apply {
 

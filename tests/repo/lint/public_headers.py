@@ -28,7 +28,7 @@ REMAINDER = {
     """,
     "consolidation": """
         app/internal/host_access app/internal/json/json_text base/internal/check bus/internal/dead_letter_box
-        capture/internal/database cdc/internal/connector_settings cdc/internal/value codec/internal/envelope
+        cdc/internal/connector_settings codec/internal/envelope
     """,
     "mongo_outbox": """
         app/internal/edge_settings app/internal/json/json_text base/internal/check base/internal/secret_file
@@ -37,7 +37,7 @@ REMAINDER = {
         observe/internal/shutdown_signal topics/internal/kafka_settings
     """,
     "transfers": """
-        app/internal/json/json_text base/internal/check bus/internal/command_record
+        app/internal/json/json_text base/internal/check
     """,
 }
 

@@ -7,11 +7,12 @@ daybook_module(base
           internal/peer_secret.cc internal/periodic_task.cc internal/process_limits.cc internal/rate_limiter.cc
           internal/renewed_tls.cc internal/seal.cc internal/secret_file.cc internal/seeded_bugs.cc internal/shape.cc
           internal/text_file.cc internal/tls.cc internal/trace.cc internal/trace_context.cc internal/url.cc
-          internal/uuid_source.cc internal/violations.cc
+          internal/uuid_source.cc internal/violations.cc internal/inflater.cc
   HOT hash.cc
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
          absl::flat_hash_map absl::flat_hash_set absl::hash absl::flags
-  PRIVATE absl::flags_reflection Boost::headers Boost::json spdlog::spdlog OpenSSL::Crypto OpenSSL::SSL xxhash::xxhash)
+  PRIVATE absl::flags_reflection Boost::headers Boost::json spdlog::spdlog OpenSSL::Crypto OpenSSL::SSL xxhash::xxhash
+          ZLIB::ZLIB)
 # A program without settings does not need Abseil's flags.
 set_source_files_properties(config.cc proxy_flag.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # A program without TLS does not need libssl.

@@ -9,7 +9,7 @@ daybook_module(cdc
           internal/row_store.cc internal/transactions.cc
   PUBLIC daybook::base daybook::store absl::status absl::statusor absl::time
   PRIVATE absl::btree absl::flat_hash_map absl::flat_hash_set absl::synchronization absl::strings absl::str_format
-          simdjson::simdjson ZLIB::ZLIB)
+          simdjson::simdjson)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(cdc_test

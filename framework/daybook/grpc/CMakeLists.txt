@@ -30,7 +30,7 @@ daybook_module(grpc
           internal/server.cc internal/status.cc internal/tls_credentials.cc
           "$<FILTER:$<TARGET_OBJECTS:daybook_rpc_proto>,EXCLUDE,${google_files}>"
   PUBLIC daybook::base
-  PRIVATE daybook::google_rpc gRPC::grpc++ gRPC::grpc++_reflection protobuf::libprotobuf ZLIB::ZLIB ${abseil_log})
+  PRIVATE daybook::google_rpc gRPC::grpc++ gRPC::grpc++_reflection protobuf::libprotobuf ${abseil_log})
 target_include_directories(daybook_grpc SYSTEM PRIVATE
   $<BUILD_INTERFACE:$<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>>)
 add_dependencies(daybook_grpc daybook_rpc_proto)

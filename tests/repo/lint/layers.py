@@ -142,7 +142,7 @@ THIRD_PARTY = [
     ),
     (r"^utf8proc\.h$", "utf8proc", ["framework/daybook/api/internal/lists/text_folding.cc"]),
     (r"^xxhash\.h$", "xxHash", ["framework/daybook/base/"]),
-    (r"^z(?:lib|conf)\.h$", "zlib", ["framework/daybook/cdc/", "framework/daybook/grpc/", EXAMPLE + "capture/", TESTS]),
+    (r"^z(?:lib|conf)\.h$", "zlib", ["framework/daybook/base/", EXAMPLE + "capture/", TESTS]),
     (r"^(?:spdlog|fmt)/", "spdlog", ["framework/daybook/base/log.cc"]),
     (r"^jemalloc/", "jemalloc", ["bench/", EXAMPLE + "api/"]),
     (r"^sanitizer/", "the sanitizers' interface", ["framework/daybook/base/"]),

@@ -87,7 +87,7 @@ class LayersTest(unittest.TestCase):
             "<unicode/uchar.h>": "base",
             "<openssl/sha.h>": "base",
             "<xxhash.h>": "base",
-            "<zlib.h>": "cdc",
+            "<zlib.h>": "base",
         }
         for include, place in places.items():
             self.green(f"framework/daybook/{place}/x.cc", include)

@@ -1,22 +1,22 @@
 #ifndef DAYBOOK_CDC_INTERNAL_FILE_BYTES_H_
 #define DAYBOOK_CDC_INTERNAL_FILE_BYTES_H_
 
-#include <zlib.h>
-
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "daybook/base/internal/inflater.h"
 
 namespace daybook::cdc::internal {
 
-// Reads the content of a plain or gzip file. It calls inflate itself, because gzread in zlib 1.3.2 mistakes some damage
-// for the end of the file.
+// Reads the content of a plain or gzip file. It avoids gzread, which in zlib 1.3.2 mistakes some damage for the end
+// of the file.
 //
 // Thread safety: one thread.
 class FileBytes {
@@ -32,7 +32,7 @@ class FileBytes {
   absl::StatusOr<std::size_t> Read(std::span<char> out);
 
   // The bytes of the file that have been consumed.
-  std::uint64_t offset() const { return bytes_loaded_ - stream_.avail_in; }
+  std::uint64_t offset() const { return bytes_loaded_ - unread_.size(); }
 
  private:
   enum class State { kStart, kPlain, kInMember, kAfterMember, kEnd };
@@ -40,12 +40,12 @@ class FileBytes {
   explicit FileBytes(std::FILE* file) : file_(file) {}
 
   absl::Status Load();
-  absl::Status Advance();
-  absl::Status Inflate();
+  absl::Status Advance(std::span<char>& out);
 
   std::FILE* const file_;
-  z_stream stream_ = {};  // its input is the unread part of input_
+  daybook::internal::Inflater inflater_{daybook::internal::Inflater::Format::kGzip};
   std::string input_;
+  std::string_view unread_;  // the end of input_
   std::uint64_t bytes_loaded_ = 0;
   State state_ = State::kStart;
 };

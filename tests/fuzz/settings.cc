@@ -92,7 +92,7 @@ bool ParseTopicRetention(std::string_view input) {
 std::vector<Entry> Settings() {
   Configure({});  // ConfigInForce needs the renamed setting
   return {{"file", ParseConfigFile, {ConfigInForce(), InUtf16("fuzz_int = 2\r\n"), "# a\nfuzz_dir = 'corpus' # b"}},
-          {"value", ParseConfigValue, {"a # b", "\"a # b\"", "'a\"'", "\u00A0\u201Ca\u201D"}},
+          {"value", ParseConfigValue, {"a # b", "\"a # b\"", "'a\"'", "\u00A0'\u201Ca\u201D'"}},
           {"command line",
            ParseCommandLine,
            {"--nofuzz_bool\n--fuzz_duration\n2h\n--fuzz_list=a, b\n--\nrest", "--fuzz_dir=a"}},

@@ -1,5 +1,6 @@
 #include "daybook/base/strings.h"
 
+#include <boost/locale/utf.hpp>
 #include <cstring>
 
 namespace daybook {
@@ -48,27 +49,19 @@ void AppendLengthPrefixed(std::string& out, std::string_view bytes) {
 
 namespace {
 
-struct Utf8Step {
-  std::size_t size;  // bytes of the character, or of the maximal ill-formed part; at least 1
-  bool valid;
-};
+// The size of the character that `text` starts with, or 0 if that is ill-formed.
+std::size_t CharacterSize(std::string_view text) {
+  namespace utf = boost::locale::utf;
+  auto end = text.begin();
+  const utf::code_point point = utf::utf_traits<char>::decode(end, text.end());
+  return utf::is_valid_codepoint(point) ? static_cast<std::size_t>(end - text.begin()) : 0;
+}
 
-// Precondition: text is not empty.
-Utf8Step NextUtf8(std::string_view text) {
-  const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-  const unsigned char first = byte(0);
-  if (first < 0x80) return {1, true};
-  if (first < 0xc2 || first > 0xf4) return {1, false};
-  const std::size_t size = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
-  // The second byte's range excludes overlong forms, surrogates and what lies above U+10FFFF.
-  unsigned char low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
-  unsigned char high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
-  for (std::size_t i = 1; i < size; ++i) {
-    if (i == text.size() || byte(i) < low || byte(i) > high) return {i, false};
-    low = 0x80;
-    high = 0xbf;
-  }
-  return {size, true};
+// An ill-formed part is one byte, or the longest start that continuation bytes could complete.
+std::size_t IllFormedSize(std::string_view text) {
+  std::size_t size = 1;
+  while (size < text.size() && CharacterSize(std::string(text.substr(0, size + 1)) + "\x80\x80") > 0) ++size;
+  return size;
 }
 
 std::uint64_t WordAt(const char* bytes) {
@@ -105,20 +98,21 @@ bool IsValidUtf8(std::string_view text) {
       text.remove_prefix(sizeof(eight));
     }
     if (text.empty()) return true;
-    const Utf8Step step = NextUtf8(text);
-    if (!step.valid) return false;
-    text.remove_prefix(step.size);
+    const std::size_t size = CharacterSize(text);
+    if (size == 0) return false;
+    text.remove_prefix(size);
   }
   return true;
 }
 
 std::string ReplaceInvalidUtf8(std::string_view text) {
+  if (IsValidUtf8(text)) return std::string(text);
   std::string out;
   out.reserve(text.size());
   while (!text.empty()) {
-    const Utf8Step step = NextUtf8(text);
-    out.append(step.valid ? text.substr(0, step.size) : "\xef\xbf\xbd");
-    text.remove_prefix(step.size);
+    const std::size_t size = CharacterSize(text);
+    out.append(size > 0 ? text.substr(0, size) : "\uFFFD");
+    text.remove_prefix(size > 0 ? size : IllFormedSize(text));
   }
   return out;
 }

@@ -112,7 +112,7 @@ THIRD_PARTY = [
      ["framework/daybook/grpc/", "framework/daybook/forwarding/", "framework/daybook/subscriptions/", EXAMPLE + "api/",
       "examples/embedding/", "bench/", TESTS]),
     (r"^boost/(?:beast|asio)(?:/|\.hpp)", "Boost.Beast and Asio", ["framework/daybook/http/", "bench/"]),
-    (r"^boost/locale/encoding_utf\.hpp", "Boost.Locale's header-only UTF conversion",
+    (r"^boost/locale/(?:encoding_)?utf\.hpp", "Boost.Locale's header-only UTF conversion",
      ["framework/daybook/base/", "framework/daybook/console/"]),
     (r"^librdkafka/", "librdkafka", ["framework/daybook/kafka/"]),
     (r"^(?:mongoc|bson)/", "libmongoc", ["examples/mongo_outbox/"]),

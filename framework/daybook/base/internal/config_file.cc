@@ -37,6 +37,7 @@ absl::Status CheckIsNoPath(std::string_view literal, const std::string& place) {
 absl::StatusOr<std::string_view> ParseValue(std::string_view name, std::string_view text, const std::string& place) {
   const std::optional<std::string_view> quoted = Unquote(text);
   const std::string_view value = quoted.value_or(WithoutComment(text));
+  DAYBOOK_RETURN_IF_ERROR(CheckTypedValue(WithoutComment(text), absl::StrCat(place, ": ", ToAbsl(name))));
   if (!quoted && name.ends_with("_password")) {
     if (value != text) {
       Log(LogLevel::kWarning, "the '#' and what follows it are part of the password; put the password in quotes",
@@ -74,7 +75,7 @@ bool ExtendsExistingPath(std::string_view path) {
 // What in `path` looks like syntax that nothing has parsed; empty if nothing does.
 std::string_view UnparsedSyntax(std::string_view path, std::string_view place) {
   if (StartsWithQuote(path)) return "starts with a quote";
-  for (const std::string_view mark : {"`", "\u201E", "\u00AB", "\u00BB", "=", "<"}) {
+  for (const std::string_view mark : {"`", "\u201C", "\u2018", "\u201E", "\u00AB", "\u00BB", "=", "<"}) {
     if (path.starts_with(mark)) return "starts with punctuation";
   }
   if (path != StripBlanks(path)) return "starts or ends with whitespace";
@@ -91,14 +92,14 @@ std::string_view UnparsedSyntax(std::string_view path, std::string_view place) {
   return path.ends_with(';') || path.ends_with(',') ? "ends with a separator" : "";
 }
 
-// There are no escapes, so it looks for quotes that `value` does not close early.
+// There are no escapes, so it looks for quotes that `value` does not close early. Only a password can do without.
 std::string InQuotes(std::string_view value) {
   const std::string text(value);
-  const std::string usual = text.find('"') == std::string::npos ? '"' + text + '"' : "'" + text + "'";
-  for (const std::string& quoted : {usual, '"' + text + '"', "\u201C" + text + "\u201D", "\u2018" + text + "\u2019"}) {
+  const std::string usual = text.contains('"') ? "'" + text + "'" : '"' + text + '"';
+  for (const std::string& quoted : {usual, '"' + text + '"'}) {
     if (Unquote(quoted) == value) return quoted;
   }
-  return usual;
+  return text;
 }
 
 }  // namespace
@@ -115,6 +116,7 @@ absl::StatusOr<std::vector<GivenSetting>> ReadConfigFile(const std::string& path
     const std::string place = absl::StrCat(path, ":", ++number);
     const std::string_view text = StripBlanks(ToStd(line));
     if (text.empty() || text.starts_with('#')) continue;
+    DAYBOOK_RETURN_IF_ERROR(CheckTypedValue(WithoutComment(text), place));
     const std::size_t equals = text.find('=');
     if (equals == std::string_view::npos) {
       return absl::InvalidArgumentError(absl::StrCat(place, ": expected \"name = value\""));
@@ -131,7 +133,8 @@ absl::StatusOr<std::vector<GivenSetting>> ReadConfigFile(const std::string& path
 }
 
 std::string ConfigLine(std::string_view name, std::string_view value) {
-  const bool is_plain = !StartsWithQuote(value) && WithoutComment(StripBlanks(value)) == value;
+  const bool is_plain =
+      !StartsWithQuote(value) && CheckTypedValue(value, "").ok() && WithoutComment(StripBlanks(value)) == value;
   return absl::StrCat(ToAbsl(name), " = ", is_plain ? std::string(value) : InQuotes(value), "\n");
 }
 

@@ -25,6 +25,8 @@ absl::StatusOr<std::string> ReadSecretFile(const std::string& path) {
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     ++number;
     std::string_view secret = internal::StripBlanks(ToStd(line));
+    DAYBOOK_RETURN_IF_ERROR(
+        internal::CheckTypedValue(internal::WithoutComment(secret), absl::StrCat(path, ":", number)));
     if (!is_one_word) secret = internal::Unquote(secret).value_or(internal::WithoutComment(secret));
     if (secret.empty()) continue;
     if (std::any_of(secret.begin(), secret.end(), [](unsigned char c) { return absl::ascii_iscntrl(c); })) {

@@ -11,11 +11,11 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <utility>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::internal {
@@ -24,36 +24,20 @@ namespace {
 constexpr std::string_view kUtf8Mark = "\uFEFF";
 constexpr std::array<std::string_view, 12> kBlanks = {" ",      "\t",     "\n",     "\r",     "\f",     "\v",
                                                       "\u00A0", "\u2007", "\u200B", "\u202F", "\u3000", kUtf8Mark};
-constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kQuotes = {
-    {{"\"", "\""}, {"'", "'"}, {"\u201C", "\u201D"}, {"\u2018", "\u2019"}}};
-constexpr char kLatin1NoBreakSpace = '\xA0';
-
-// `bytes` starts with its byte order mark.
-std::string FromUtf16(std::string_view bytes) {
-  const std::size_t high = bytes.starts_with("\xFF\xFE") ? 1 : 0;
-  std::u16string units;
-  for (std::size_t at = 2; at + 1 < bytes.size(); at += 2) {
-    units.push_back(static_cast<char16_t>(static_cast<unsigned char>(bytes[at + high]) << 8 |
-                                          static_cast<unsigned char>(bytes[at + 1 - high])));
-  }
-  return boost::locale::conv::utf_to_utf<char>(units);
-}
 
 // The length of the blank at the end of `text`, or 0.
 std::size_t TrailingBlank(std::string_view text) {
   for (const std::string_view blank : kBlanks) {
     if (text.ends_with(blank)) return blank.size();
   }
-  // After a byte above 0x7F, this byte may continue a UTF-8 character.
-  const bool follows_ascii = text.size() == 1 || (text.size() > 1 && static_cast<signed char>(text.end()[-2]) >= 0);
-  return follows_ascii && text.back() == kLatin1NoBreakSpace ? 1 : 0;
+  return 0;
 }
 
 std::size_t LeadingBlank(std::string_view text) {
   for (const std::string_view blank : kBlanks) {
     if (text.starts_with(blank)) return blank.size();
   }
-  return text.starts_with(kLatin1NoBreakSpace) ? 1 : 0;
+  return 0;
 }
 
 }  // namespace
@@ -74,7 +58,11 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
     return absl::Status(error == EACCES ? absl::StatusCode::kPermissionDenied : absl::StatusCode::kNotFound,
                         absl::StrCat(path, ": cannot be read: ", std::strerror(error)));
   }
-  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) text = FromUtf16(text);
+  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) {
+    const auto converted = ConsumeUtf16(text, text.front() == '\xFF' ? std::endian::little : std::endian::big);
+    if (!converted.ok()) return Annotate(converted.status(), path);
+    text = *converted;
+  }
   if (text.starts_with(kUtf8Mark)) text.erase(0, kUtf8Mark.size());
   text = absl::StrReplaceAll(text, {{"\r\n", "\n"}, {"\r", "\n"}});
   if (const auto zero = std::find(text.begin(), text.end(), '\0'); zero != text.end()) {
@@ -82,6 +70,21 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path) {
                                                    ": contains a NUL byte; save the file as UTF-8 text"));
   }
   return text;
+}
+
+absl::StatusOr<std::string> ConsumeUtf16(std::string& bytes, std::endian order) {
+  std::u16string units(bytes.size() / 2, u'\0');
+  std::memcpy(units.data(), bytes.data(), units.size() * 2);
+  if (order != std::endian::native) {
+    for (char16_t& unit : units) unit = std::byteswap(unit);
+  }
+  if (!units.empty() && units.back() >= 0xD800 && units.back() < 0xDC00) units.pop_back();  // the first of a pair
+  bytes.erase(0, units.size() * 2);
+  try {
+    return boost::locale::conv::utf_to_utf<char>(units, boost::locale::conv::stop);
+  } catch (const boost::locale::conv::conversion_error&) {
+    return absl::InvalidArgumentError("is not valid UTF-16; save the file as UTF-8 text");
+  }
 }
 
 bool WriteAndSync(const std::string& path, int flags, std::string_view bytes) {
@@ -118,17 +121,17 @@ std::string_view StripTrailingBlanks(std::string_view text) {
 
 std::string_view StripBlanks(std::string_view text) { return StripTrailingBlanks(StripLeadingBlanks(text)); }
 
-bool StartsWithQuote(std::string_view text) {
-  return std::any_of(kQuotes.begin(), kQuotes.end(), [&](const auto& pair) { return text.starts_with(pair.first); });
+absl::Status CheckTypedValue(std::string_view value, const std::string& place) {
+  if (!IsValidUtf8(value)) return absl::InvalidArgumentError(place + ": is not UTF-8; save the file as UTF-8 text");
+  if (!value.starts_with("\u201C") && !value.starts_with("\u2018")) return absl::OkStatus();
+  return absl::InvalidArgumentError(place + ": starts with a typographic quote; put the value in straight quotes");
 }
 
 std::optional<std::string_view> Unquote(std::string_view text) {
-  for (const auto& [open, close] : kQuotes) {
-    if (!text.starts_with(open)) continue;
-    for (auto end = text.find(close, open.size()); end != std::string_view::npos; end = text.find(close, end + 1)) {
-      const std::string_view rest = StripLeadingBlanks(text.substr(end + close.size()));
-      if (rest.empty() || rest.starts_with('#')) return text.substr(open.size(), end - open.size());
-    }
+  if (!StartsWithQuote(text)) return std::nullopt;
+  for (auto end = text.find(text.front(), 1); end != std::string_view::npos; end = text.find(text.front(), end + 1)) {
+    const std::string_view rest = StripLeadingBlanks(text.substr(end + 1));
+    if (rest.empty() || rest.starts_with('#')) return text.substr(1, end - 1);
   }
   return std::nullopt;
 }

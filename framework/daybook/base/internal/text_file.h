@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_BASE_INTERNAL_TEXT_FILE_H_
 #define DAYBOOK_BASE_INTERNAL_TEXT_FILE_H_
 
+#include <bit>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -20,6 +21,10 @@ inline constexpr std::size_t kTextFileBytesMax = std::size_t{4} << 20;
 // is larger than kTextFileBytesMax, or is not text.
 absl::StatusOr<std::string> ReadTextFile(const std::string& path);
 
+// Removes the complete characters of UTF-16 from `bytes`, and returns them as UTF-8. kInvalidArgument: a surrogate has
+// no partner.
+absl::StatusOr<std::string> ConsumeUtf16(std::string& bytes, std::endian order);
+
 // Opens `path` with the flags of open(2). With empty `bytes`, it only syncs, as a folder needs. Sets errno if it fails.
 bool WriteAndSync(const std::string& path, int flags, std::string_view bytes);
 
@@ -32,8 +37,11 @@ std::string_view StripLeadingBlanks(std::string_view text);
 std::string_view StripTrailingBlanks(std::string_view text);
 std::string_view StripBlanks(std::string_view text);
 
-// True if `text` starts with a straight or typographic quote.
-bool StartsWithQuote(std::string_view text);
+// kInvalidArgument, starting with `place`, if `value` is not UTF-8 or starts with a typographic quote. Taken literally,
+// it would differ from what its author sees.
+absl::Status CheckTypedValue(std::string_view value, const std::string& place);
+
+inline bool StartsWithQuote(std::string_view text) { return text.starts_with('"') || text.starts_with('\''); }
 
 // Returns what is between the quotes if `text` is one quoted value, optionally followed by a comment. There are no
 // escape sequences: the value ends at the first closing quote that only a comment follows.

@@ -66,12 +66,12 @@ class TextFilesTest : public ::testing::Test {
 
 TEST_F(TextFilesTest, CommentsAndQuotesAreNotPartOfAValue) {
   for (const char* value : {"/srv/a b  # fast disk", "/srv/a b\t#fast", "\"/srv/a b\"", "'/srv/a b' # it's fast",
-                            "\u201C/srv/a b\u201D", "\u00A0/srv/a b\u00A0# fast", "\xA0/srv/a b\xA0"}) {
+                            "\u00A0/srv/a b\u00A0# fast", "/srv/a b # caf\xE9"}) {
     EXPECT_EQ(Directory(value), "/srv/a b") << value;
   }
   EXPECT_EQ(Directory("/srv/c#"), "/srv/c#");
   EXPECT_EQ(Directory("\"/srv/a #1\""), "/srv/a #1");
-  EXPECT_EQ(Directory("/srv/voil\u00E0"), "/srv/voil\u00E0");  // Its last byte is Latin-1's no-break space.
+  EXPECT_EQ(Directory("/srv/voil\u00E0"), "/srv/voil\u00E0");
   EXPECT_THAT(ParseFile("\ntext_dir = \"/srv/a"), HasSubstr(path_ + ":2: text_dir: expected a closing quote"));
 }
 
@@ -86,6 +86,30 @@ TEST_F(TextFilesTest, SettingsAreReadInEveryEncodingAndWithEveryLineEnd) {
   EXPECT_EQ(FlagValue(FLAGS_text_dir), "/srv/caf\u00E9");
   EXPECT_THAT(ParseFile(Utf16("text_count = 3", 1).substr(2)), HasSubstr(path_ + ":1: contains a NUL byte"));
   EXPECT_THAT(Parse("--config=/dev/zero"), HasSubstr("is larger than 4 MiB"));
+}
+
+TEST_F(TextFilesTest, TypographicQuotesAndOtherEncodingsAreRefused) {
+  const std::pair<std::string, std::string> cases[] = {{"\u201Cab\u201D", "starts with a typographic quote"},
+                                                       {"\u2018ab\u2019 # c", "starts with a typographic quote"},
+                                                       {"ab\xA0", "is not UTF-8"},
+                                                       {"\"caf\xE9\"", "is not UTF-8"}};
+  for (const auto& [value, cause] : cases) {
+    const auto refused = AllOf(HasSubstr(path_ + ":2: "), HasSubstr(cause));
+    EXPECT_THAT(ParseFile("\ntext_dir = " + value), refused);
+    EXPECT_THAT(ParseFile("\ntext_password = " + value), refused);
+    EXPECT_THAT(ReadSecretFile(File("\n" + value)).status().ToString(), refused);
+  }
+  EXPECT_THAT(ParseFile(Utf16("text_dir = a", 1) + "\x01\xDC"), HasSubstr(path_ + ": is not valid UTF-16"));
+}
+
+TEST(Utf16Test, ACharacterMayArriveInPieces) {
+  std::string bytes;
+  std::string text;
+  for (const char byte : std::string_view("\x3D\xD8\x01\xDE\xAC\x20")) {
+    text += internal::ConsumeUtf16(bytes += byte, std::endian::little).value();
+  }
+  EXPECT_EQ(text, "\U0001F601\u20AC");
+  EXPECT_EQ(bytes, "");
 }
 
 TEST_F(TextFilesTest, BlanksAroundTheItemsOfAListAreIgnored) {
@@ -144,7 +168,7 @@ TEST_F(TextFilesTest, AnUnquotedPasswordIsTakenLiterally) {
 }
 
 TEST_F(TextFilesTest, TheSettingsInForceReadBackUnchanged) {
-  for (const std::string password : {"a #b", "\"ab\"", " a ", "it's", "\"a'#b", "a\" #b' #c"}) {
+  for (const std::string password : {"a #b", "\"ab\"", " a ", "it's", "\u201Ca", "\"a'#b", "a\" #b' #c"}) {
     ASSERT_EQ(Parse("--text_password=" + password), "");
     EXPECT_EQ(ParseFile(ConfigInForce()), "");
     EXPECT_EQ(FlagValue(FLAGS_text_password), password);

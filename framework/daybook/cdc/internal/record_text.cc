@@ -1,10 +1,12 @@
 #include "daybook/cdc/internal/record_text.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/text_file.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
@@ -15,26 +17,6 @@ constexpr std::size_t kReadBytes = std::size_t{256} * 1024;
 constexpr std::size_t kBlanksMax = std::size_t{1024} * 1024;  // looked through for the first record
 constexpr std::string_view kBlanks = " \t\r";
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-constexpr std::uint32_t kReplacement = 0xfffd;
-
-void AppendUtf8(std::uint32_t c, std::string& out) {
-  const auto tail = [&out](std::uint32_t bits) { out.push_back(static_cast<char>(0x80 | (bits & 0x3f))); };
-  if (c < 0x80) {
-    out.push_back(static_cast<char>(c));
-  } else if (c < 0x800) {
-    out.push_back(static_cast<char>(0xc0 | (c >> 6)));
-    tail(c);
-  } else if (c < 0x10000) {
-    out.push_back(static_cast<char>(0xe0 | (c >> 12)));
-    tail(c >> 6);
-    tail(c);
-  } else {
-    out.push_back(static_cast<char>(0xf0 | (c >> 18)));
-    tail(c >> 12);
-    tail(c >> 6);
-    tail(c);
-  }
-}
 
 std::string_view WithoutMark(std::string_view text) {
   if (text.substr(0, kByteOrderMark.size()) == kByteOrderMark) text.remove_prefix(kByteOrderMark.size());
@@ -89,11 +71,10 @@ absl::Status RecordText::Fill() {
   const absl::StatusOr<std::size_t> got = file_->Read(raw_);
   if (!got.ok()) return Damaged(ToStd(got.status().message()));
   at_end_ = *got < raw_.size();
-  Decode(std::string_view(raw_).substr(0, *got));
-  return absl::OkStatus();
+  return Decode(std::string_view(raw_).substr(0, *got));
 }
 
-void RecordText::Decode(std::string_view raw) {
+absl::Status RecordText::Decode(std::string_view raw) {
   if (encoding_ == Encoding::kUnknown) {
     const std::string_view mark = raw.substr(0, 2);
     // Without a mark too: JSON begins with an ASCII character.
@@ -105,37 +86,14 @@ void RecordText::Decode(std::string_view raw) {
   if (encoding_ == Encoding::kUtf8) {
     buffer_.append(raw);
   } else {
-    DecodeUtf16(raw);
+    const std::endian order = encoding_ == Encoding::kUtf16Little ? std::endian::little : std::endian::big;
+    const absl::StatusOr<std::string> text = daybook::internal::ConsumeUtf16(undecoded_.append(raw), order);
+    if (!text.ok()) return Damaged(ToStd(text.status().message()));
+    buffer_.append(*text);
   }
   end_ = buffer_.size();
   buffer_.resize(end_ + kRoomBehind);
-}
-
-void RecordText::DecodeUtf16(std::string_view raw) {
-  std::string joined;
-  if (!undecoded_.empty()) {
-    joined = std::exchange(undecoded_, {}).append(raw);
-    raw = joined;
-  }
-  const std::size_t high_byte = encoding_ == Encoding::kUtf16Little ? 1 : 0;
-  std::size_t at = 0;
-  for (; at + 1 < raw.size(); at += 2) {
-    const std::uint32_t unit = static_cast<std::uint32_t>(static_cast<unsigned char>(raw[at + high_byte])) << 8 |
-                               static_cast<unsigned char>(raw[at + 1 - high_byte]);
-    const bool is_low = unit >= 0xdc00 && unit < 0xe000;
-    const std::uint32_t high = std::exchange(high_, 0);
-    if (high != 0 && is_low) {
-      AppendUtf8(0x10000 + ((high - 0xd800) << 10) + (unit - 0xdc00), buffer_);
-      continue;
-    }
-    if (high != 0) AppendUtf8(kReplacement, buffer_);
-    if (unit >= 0xd800 && unit < 0xdc00) {
-      high_ = unit;
-    } else {
-      AppendUtf8(is_low ? kReplacement : unit, buffer_);
-    }
-  }
-  undecoded_.assign(raw.substr(at));
+  return absl::OkStatus();
 }
 
 // Lines, unless the first text that is no blank can only be the beginning of something longer.

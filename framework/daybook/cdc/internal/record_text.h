@@ -54,8 +54,7 @@ class RecordText {
       : path_(std::move(path)), file_(std::move(file)), limits_(limits) {}
 
   absl::Status Fill();
-  void Decode(std::string_view raw);
-  void DecodeUtf16(std::string_view raw);
+  absl::Status Decode(std::string_view raw);
   absl::Status FindLayout();
   absl::StatusOr<bool> NextLine(RecordPiece& piece);
   absl::StatusOr<bool> NextValue(RecordPiece& piece);
@@ -68,10 +67,9 @@ class RecordText {
   const Limits limits_;
   Encoding encoding_ = Encoding::kUnknown;
   Layout layout_ = Layout::kUnknown;
-  std::string raw_;         // as read, where it has to be decoded
-  std::string undecoded_;   // half a character of UTF-16
-  std::uint32_t high_ = 0;  // the first half of a pair of UTF-16
-  std::string buffer_;      // [begin_, end_) is unread
+  std::string raw_;        // as read, where it has to be decoded
+  std::string undecoded_;  // half a character of UTF-16
+  std::string buffer_;     // [begin_, end_) is unread
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   bool at_end_ = false;

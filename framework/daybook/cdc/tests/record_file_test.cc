@@ -112,6 +112,12 @@ TEST_F(RecordFileTest, TheFormsThatPeopleHaveReadAlike) {
   }
 }
 
+TEST_F(RecordFileTest, HalfOfASurrogatePairIsDamage) {
+  const Seen seen = ReadAll(Write(Utf16(kLine, true, true) + "\x01\xdc"));
+  EXPECT_EQ(seen.end.code(), absl::StatusCode::kDataLoss);
+  EXPECT_THAT(std::string(seen.end.message()), HasSubstr("is not valid UTF-16"));
+}
+
 TEST_F(RecordFileTest, KeysAndValuesMayBeObjects) {
   const Seen seen =
       ReadAll(Write(R"({"topic":"t","partition":0,"offset":1,"key":{"id":1},"value":{"a":[{"b":"}"}]}})"));

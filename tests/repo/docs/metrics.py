@@ -24,12 +24,12 @@ REGISTERS = re.compile(r"\b(?:Get(?:Counter|Gauge|Histogram)|AddCallback)\(|\bFi
 HEAD = ("Metric", "Type", "Labels", "Meaning")
 # The section of the metrics in each file. The first match counts.
 SECTIONS = {
-    FRAMEWORK: {"app/.*answer": "HTTP and gRPC", "app/.*partition_metrics": "Commands",
-                "app/.*(read_model_status|lag_board)": "Read models", "app/.*process_metrics": "Process managers",
-                "app/app_every": "Ticks", "app/|observe/": "General",
-                "topics/cluster|cluster/": "Cluster", "topics/(internal/compat/)?command": "Command service",
+    FRAMEWORK: {"app/.*answer": "HTTP and gRPC", "admin/.*partition_metrics": "Commands",
+                "app/.*(read_model_status|lag_board)": "Read models", "admin/.*process_metrics": "Process managers",
+                "host/.*app_every": "Ticks", "(app|engine|api|admin|host|observe)/": "General",
+                "topics/(internal/)?cluster|cluster/": "Cluster",
                 "topics/internal/query/": "Query service", "capture/": "Change data capture",
-                "bus/|topics/": "Kafka clients", "subscriptions/": "Subscriptions", "erasure/": "Erasure",
+                "(bus|kafka|topics)/": "Kafka clients", "subscriptions/": "Subscriptions", "erasure/": "Erasure",
                 "postgres/": "Read models"},
     EXAMPLE: {"api/": "API", "screening/": "Screening", "write_back/": "Write-back", "switch/": "Switch"},
 }

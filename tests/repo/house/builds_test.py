@@ -20,7 +20,7 @@ add_library(daybook_app STATIC app/one.cc app/two.cc app/lists/three.cc)
 target_link_libraries(daybook_app PRIVATE daybook_warnings)
 include(cmake/DaybookDevelopment.cmake)
 """
-APP, LISTS = "unity_app_cxx.cxx", "unity_lists_cxx.cxx"
+APP, LISTS = "unity_app_cxx.cxx", "unity_app_lists_cxx.cxx"
 
 
 class BuildsTest(unittest.TestCase):

@@ -6,6 +6,7 @@
 #include <grpcpp/support/server_interceptor.h>
 
 #include <algorithm>
+#include <atomic>
 #include <charconv>
 #include <chrono>
 #include <limits>
@@ -13,17 +14,14 @@
 #include <mutex>
 #include <optional>
 #include <set>
-#include <stop_token>
-#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/budget.h"
+#include "daybook/base/internal/periodic_task.h"
 #include "daybook/base/internal/trace.h"
 #include "daybook/base/internal/trace_context.h"
-#include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -219,13 +217,11 @@ struct Server::Impl {
   std::unique_ptr<::grpc::Server> server;
   internal::Listener listener{limits};
 
-  absl::Mutex mu;
-  bool draining ABSL_GUARDED_BY(mu) = false;
-  std::jthread health;
+  std::atomic<bool> draining = false;
+  std::optional<daybook::internal::PeriodicTask> health;
 
   bool Ready() const;
   absl::Status Serve(const std::vector<ServiceEntry>& services);
-  void WatchHealth(const std::stop_token& stop);
 };
 
 bool Server::Impl::Ready() const {
@@ -255,18 +251,8 @@ absl::Status Server::Impl::Serve(const std::vector<ServiceEntry>& services) {
   methods->Start();
   queue->Start(options.io_threads);
   listener.Start(std::move(acceptor));
-  health = daybook::internal::StartThread("grpc-health", [this](const std::stop_token& stop) { WatchHealth(stop); });
+  health.emplace(options.ready_poll, [this] { health_service.SetServing(Ready()); });
   return absl::OkStatus();
-}
-
-void Server::Impl::WatchHealth(const std::stop_token& stop) {
-  while (!stop.stop_requested()) {
-    {
-      absl::MutexLock lock(&mu);
-      if (mu.AwaitWithTimeout(absl::Condition(&draining), options.ready_poll)) return;
-    }
-    health_service.SetServing(Ready());
-  }
 }
 
 Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -303,12 +289,8 @@ std::string Server::address() const {
 }
 
 absl::Status Server::Drain(absl::Duration limit) {
-  {
-    absl::MutexLock lock(&impl_->mu);
-    if (impl_->draining) return absl::OkStatus();
-    impl_->draining = true;
-  }
-  impl_->health.join();
+  if (impl_->draining.exchange(true)) return absl::OkStatus();
+  impl_->health.reset();
   impl_->health_service.SetServing(false);
   impl_->listener.Stop();
   const absl::Duration start = MonotonicNow();

@@ -4,7 +4,6 @@
 
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/wait.h"
 
 namespace daybook::topics {
 namespace {
@@ -13,9 +12,10 @@ constexpr absl::Duration kInterval = absl::Milliseconds(500);
 
 }  // namespace
 
-ClusterWatch::ClusterWatch(const cluster::Instance& instance)
-    : instance_(instance),
-      thread_(daybook::internal::StartThread("cluster-watch", [this](const std::stop_token& stop) { Run(stop); })) {}
+ClusterWatch::ClusterWatch(const cluster::Instance& instance) : instance_(instance) {
+  TrackLost();
+  task_.emplace(kInterval, [this] { TrackLost(); });
+}
 
 ClusterView ClusterWatch::Look() const {
   ClusterView view = {instance_.address(),      instance_.health(),           instance_.Partitions(), {},
@@ -36,7 +36,9 @@ ClusterView ClusterWatch::Look() const {
   return view;
 }
 
-void ClusterWatch::TrackLost(const std::map<std::string, OtherCopies>& responses) {
+void ClusterWatch::TrackLost() {
+  std::map<std::string, OtherCopies> responses = instance_.OtherCopies();
+  absl::MutexLock lock(&mu_);
   const Timestamp now = Clock::System().Now();
   for (const auto& [address, previous] : others_) {
     if (previous.ok()) lost_.emplace(address, now);
@@ -45,15 +47,7 @@ void ClusterWatch::TrackLost(const std::map<std::string, OtherCopies>& responses
     const bool responds = responses.contains(lost.first) && responses.at(lost.first).ok();
     return responds || absl::Microseconds(now.micros() - lost.second.micros()) > absl::Hours(1);
   });
-}
-
-void ClusterWatch::Run(const std::stop_token& stop) {
-  do {
-    std::map<std::string, OtherCopies> answers = instance_.OtherCopies();
-    absl::MutexLock lock(&mu_);
-    TrackLost(answers);
-    others_ = std::move(answers);
-  } while (!daybook::internal::WaitForStop(stop, kInterval));
+  others_ = std::move(responses);
 }
 
 }  // namespace daybook::topics

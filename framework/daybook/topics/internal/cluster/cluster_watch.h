@@ -2,11 +2,12 @@
 #define DAYBOOK_TOPICS_INTERNAL_CLUSTER_CLUSTER_WATCH_H_
 
 #include <map>
+#include <optional>
 #include <string>
-#include <thread>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/periodic_task.h"
 #include "daybook/cluster/internal/instance.h"
 #include "daybook/topics/internal/cluster/cluster_report.h"
 
@@ -22,17 +23,16 @@ class ClusterWatch {
 
   // What operators are shown. Does not wait.
   ClusterView Look() const ABSL_LOCKS_EXCLUDED(mu_);
-  void Stop() { thread_ = {}; }
+  void Stop() { task_.reset(); }
 
  private:
-  void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
-  void TrackLost(const std::map<std::string, OtherCopies>& responses) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void TrackLost() ABSL_LOCKS_EXCLUDED(mu_);
 
   const cluster::Instance& instance_;
   mutable absl::Mutex mu_;
   std::map<std::string, OtherCopies> others_ ABSL_GUARDED_BY(mu_);  // what each answered last, by address
   std::map<std::string, Timestamp> lost_ ABSL_GUARDED_BY(mu_);
-  std::jthread thread_;
+  std::optional<daybook::internal::PeriodicTask> task_;
 };
 
 }  // namespace daybook::topics

@@ -1,17 +1,18 @@
 #include "daybook/admin/internal/event_page.h"
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/json/json_text.h"
 #include "daybook/app/internal/json/status_json.h"
 #include "daybook/app/local_only.h"
 #include "daybook/base/status.h"
@@ -28,19 +29,24 @@ constexpr std::size_t kEventsMax = 1000;
 constexpr std::size_t kBytesMax = 4 * 1024 * 1024;
 
 absl::StatusOr<std::string> NextEvents(store::EventStore& log, Position from) {
-  std::string body = "{\"events\":[";
+  boost::json::array listed;
+  std::size_t bytes = 0;
   const std::unique_ptr<store::EventCursor> events = log.ReadAll(from);
-  for (std::size_t count = 0; count < kEventsMax && body.size() < kBytesMax; ++count) {
+  while (listed.size() < kEventsMax && bytes < kBytesMax) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, events->Next());
     if (!more) break;
     const store::EventView& event = events->event();
-    absl::StrAppend(&body, count == 0 ? "" : ",", "{\"position\":", event.position.value(),
-                    ",\"stream\":", QuotedJson(event.stream), ",\"revision\":", event.revision.value(),
-                    ",\"type\":", QuotedJson(event.type), ",\"envelope\":\"",
-                    absl::Base64Escape(ToAbsl(event.envelope)), "\",\"data\":\"",
-                    absl::Base64Escape(ToAbsl(event.data)), "\"}");
+    const std::string envelope = absl::Base64Escape(ToAbsl(event.envelope));
+    const std::string data = absl::Base64Escape(ToAbsl(event.data));
+    bytes += envelope.size() + data.size();
+    listed.push_back(boost::json::object{{"position", event.position.value()},
+                                         {"stream", ReplaceInvalidUtf8(event.stream)},
+                                         {"revision", event.revision.value()},
+                                         {"type", ReplaceInvalidUtf8(event.type)},
+                                         {"envelope", envelope},
+                                         {"data", data}});
   }
-  return body + "]}\n";
+  return boost::json::serialize(boost::json::object{{"events", std::move(listed)}}) + "\n";
 }
 
 absl::StatusOr<http::Response> EventPage(const std::vector<store::OpenStore>& stores, const http::Request& request) {

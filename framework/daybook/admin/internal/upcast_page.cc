@@ -1,6 +1,7 @@
 #include "daybook/admin/internal/upcast_page.h"
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -10,9 +11,6 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "daybook/app/internal/json/json_text.h"
 #include "daybook/app/internal/json/status_json.h"
 #include "daybook/app/local_only.h"
 #include "daybook/base/status.h"
@@ -28,21 +26,25 @@ namespace {
 constexpr std::size_t kUpcastPageEventsMax = 1000;
 constexpr std::size_t kUpcastPageBytesMax = 4 << 20;
 
-absl::StatusOr<std::string> PartsJson(const AggregatePart& aggregate, const store::EventView& event) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto parts, Upcast(aggregate, event));
-  std::vector<std::string> shown;
-  for (const codec::Upcasters::Part& part : parts) {
-    shown.push_back(
-        absl::StrCat("{\"type\":", QuotedJson(part.type), ",\"data\":\"", absl::Base64Escape(part.data), "\"}"));
+boost::json::object UpcastJson(const AggregatePart& aggregate, const store::EventView& event) {
+  const auto parts = Upcast(aggregate, event);
+  if (!parts.ok()) {
+    return {{"position", event.position.value()}, {"error", ReplaceInvalidUtf8(ToStd(parts.status().message()))}};
   }
-  return absl::StrCat("[", absl::StrJoin(shown, ","), "]");
+  boost::json::array shown;
+  for (const codec::Upcasters::Part& part : *parts) {
+    shown.push_back(
+        boost::json::object{{"type", ReplaceInvalidUtf8(part.type)}, {"data", absl::Base64Escape(part.data)}});
+  }
+  return {{"position", event.position.value()}, {"parts", std::move(shown)}};
 }
 
 absl::StatusOr<std::string> NextUpcasts(const std::vector<AggregatePart>& aggregates, store::EventStore& log,
                                         Position next) {
-  std::string listed;
+  boost::json::array listed;
+  std::size_t bytes = 0;
   const std::unique_ptr<store::EventCursor> events = log.ReadAll(next);
-  for (std::size_t count = 0; count < kUpcastPageEventsMax && listed.size() < kUpcastPageBytesMax; ++count) {
+  for (std::size_t count = 0; count < kUpcastPageEventsMax && bytes < kUpcastPageBytesMax; ++count) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, events->Next());
     if (!more) break;
     const store::EventView& event = events->event();
@@ -51,12 +53,10 @@ absl::StatusOr<std::string> NextUpcasts(const std::vector<AggregatePart>& aggreg
         std::ranges::find(aggregates, event.stream.substr(0, event.stream.find('/')), &AggregatePart::category);
     if (owner == aggregates.end()) continue;
     if (!owner->upcasters.Has(event.type) && owner->upcasters.FindReshape(event.type) == nullptr) continue;
-    const absl::StatusOr<std::string> parts = PartsJson(*owner, event);
-    absl::StrAppend(&listed, listed.empty() ? "" : ",", "{\"position\":", event.position.value(),
-                    parts.ok() ? ",\"parts\":" + *parts : ",\"error\":" + QuotedJson(ToStd(parts.status().message())),
-                    "}");
+    listed.push_back(UpcastJson(*owner, event));
+    bytes += boost::json::serialize(listed.back()).size();
   }
-  return absl::StrCat("{\"events\":[", listed, "],\"next\":", next.value(), "}\n");
+  return boost::json::serialize(boost::json::object{{"events", std::move(listed)}, {"next", next.value()}}) + "\n";
 }
 
 absl::StatusOr<http::Response> UpcastPage(Engine& engine, const http::Request& request) {

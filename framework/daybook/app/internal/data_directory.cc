@@ -1,14 +1,15 @@
 #include "daybook/app/internal/data_directory.h"
 
+#include <boost/json/serialize.hpp>
 #include <cmath>
 #include <cstdint>
 #include <filesystem>
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/json/json_text.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 
@@ -127,7 +128,8 @@ void ExposeDataDirectory(const DataDirectory& directory, observe::Metrics& metri
 }
 
 std::string ToJson(const DataDirectory& directory) {
-  return absl::StrCat("{\"path\":", QuotedJson(directory.path), ",\"new\":", directory.is_new ? "true" : "false", "}");
+  return boost::json::serialize(
+      boost::json::object{{"path", ReplaceInvalidUtf8(directory.path)}, {"new", directory.is_new}});
 }
 
 }  // namespace daybook::app

@@ -68,7 +68,8 @@ std::string ConnectSchemaOf(const json::array& columns) {
     }
     if (one["name"].is_string()) described.push_back(std::move(one));
   }
-  return absl::StrCat(R"({"fields":[{"field":"after","fields":)", json::serialize(described), "}]}");
+  const json::object after = {{"field", "after"}, {"fields", std::move(described)}};
+  return json::serialize(json::object{{"fields", json::array(1, after)}});
 }
 
 // Decoding needs no defaults, and the library refuses those with \u0000, such as a decimal 0.

@@ -34,6 +34,7 @@ std::string Printable(std::string_view bytes) {
 
 }  // namespace
 
+// A letter's id is a hash of its line, so other escapes would bring handled letters back.
 void AppendJsonString(std::string_view text, std::string& out) {
   static constexpr char kHex[] = "0123456789abcdef";
   out.push_back('"');

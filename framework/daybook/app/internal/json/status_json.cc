@@ -2,16 +2,12 @@
 
 #include <boost/json.hpp>
 
-#include "daybook/app/internal/json/json_text.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::app {
 
 std::string ToJson(const absl::Status& status) {
-  if (status.ok()) return "null";
-  std::string out;
-  AppendJsonString(ReplaceInvalidUtf8(status.ToString()), out);
-  return out;
+  return status.ok() ? "null" : boost::json::serialize(boost::json::string(ReplaceInvalidUtf8(status.ToString())));
 }
 
 absl::Status ForOperators(const absl::Status& error) {

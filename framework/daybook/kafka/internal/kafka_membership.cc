@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
-#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/kafka/internal/rd_status.h"
 
@@ -58,7 +57,6 @@ absl::StatusOr<std::unique_ptr<Membership>> KafkaMembership::Make(const BusOptio
                        {"auto.commit.interval.ms", absl::StrCat(ToMilliseconds(options.heartbeat_interval / 2))},
                        {"enable.auto.offset.store", "false"},
                        {"isolation.level", "read_committed"}};
-  if (!options.instance_id.empty()) settings["group.instance.id"] = options.instance_id;
   // The brokers make a member's id of this, and the assignment follows the order of the ids.
   if (!options.name.empty()) settings["client.id"] = absl::StrCat(kafka.client_id, "-", options.name);
   DAYBOOK_ASSIGN_OR_RETURN(ConfHandle conf, client->MakeConf(settings));
@@ -143,7 +141,6 @@ void KafkaMembership::ReadMetadata() {
   ReadMemberId();
   absl::MutexLock lock(&mu_);
   metadata_.group = options_.group;
-  metadata_.instance_id = options_.instance_id;
   metadata_.generation = now == nullptr ? Generation(-1) : GenerationOf(now.get()).value_or(Generation(-1));
 }
 
@@ -209,12 +206,10 @@ absl::Status KafkaMembership::TakeError(const rd_kafka_message_t& message) {
     case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
       doubts_topics_ = true;
       return absl::OkStatus();
-    case RD_KAFKA_RESP_ERR_FENCED_INSTANCE_ID:
     case RD_KAFKA_RESP_ERR__FATAL:
       LetGo(OwnershipChange::Kind::kLost);
-      return WithReason(absl::FailedPreconditionError(absl::StrCat("another process has joined group ", options_.group,
-                                                                   " as ", options_.instance_id)),
-                        "MEMBER_FENCED");
+      return absl::FailedPreconditionError(
+          absl::StrCat("membership of group ", options_.group, ": ", rd_kafka_message_errstr(&message)));
     default:
       break;
   }

@@ -45,7 +45,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 31> kOurs = 
     {"log.queue", "readers need the client's log lines at once"},
     {"transactional.id", "use TransactionalProducerOptions::id"},
     {"group.id", "use MembershipOptions::group"},
-    {"group.instance.id", "use MembershipOptions::instance_id"},
+    {"group.instance.id", "members are never static"},
     {"session.timeout.ms", "use MembershipOptions::session_timeout"},
     {"isolation.level", "use ConsumerOptions::isolation"},
     {"enable.auto.commit", "readers keep their offsets"},

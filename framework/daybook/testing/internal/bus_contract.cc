@@ -74,11 +74,9 @@ std::unique_ptr<bus::TransactionalProducer> BusUnderTest::Transactional(const st
 }
 
 std::unique_ptr<bus::Membership> BusUnderTest::Join(const std::string& group, const std::string& topic,
-                                                    const std::string& instance, absl::Duration poll_interval_max,
-                                                    absl::Duration session_timeout) {
+                                                    absl::Duration poll_interval_max, absl::Duration session_timeout) {
   auto membership = bus_->Join({.group = group,
                                 .topics = {topic},
-                                .instance_id = instance,
                                 .session_timeout = session_timeout,
                                 .heartbeat_interval = absl::Milliseconds(100),
                                 .poll_interval_max = poll_interval_max});

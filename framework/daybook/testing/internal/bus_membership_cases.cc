@@ -167,10 +167,10 @@ void AnOwnerThatHangsLosesItsPartitions(BusUnderTest& bus) {
   const std::string topic = bus.Topic(1);
   const std::string group = bus.Name("group");
   Members members;
-  members.Add(bus.Join(group, topic, "", absl::Seconds(2), absl::Seconds(1)));
+  members.Add(bus.Join(group, topic, absl::Seconds(2), absl::Seconds(1)));
   members.PollUntil([&] { return members.changes(0).size() == 1; });
   const Generation before = members[0].metadata().generation;
-  members.Add(bus.Join(group, topic, "", absl::Seconds(60)));
+  members.Add(bus.Join(group, topic, absl::Seconds(60)));
   const absl::Duration deadline = MonotonicNow() + kLong;
   while (members[1].owned().empty()) {  // the first one does not poll
     ASSERT_LT(MonotonicNow(), deadline);
@@ -180,61 +180,6 @@ void AnOwnerThatHangsLosesItsPartitions(BusUnderTest& bus) {
   members.PollUntil([&] { return members.changes(0).size() >= 2; });
   EXPECT_EQ(members.changes(0)[1].kind, OwnershipChange::Kind::kLost);
   EXPECT_TRUE(members[0].owned().empty() || members[1].owned().empty());
-}
-
-void AStaticMemberThatComesBackGoesOn(BusUnderTest& bus) {
-  const std::string topic = bus.Topic(2);
-  const std::string group = bus.Name("group");
-  Members members;
-  const auto join = [&](const char* instance) {  // with a session that outlasts a closing that librdkafka is slow with
-    members.Add(bus.Join(group, topic, instance, absl::Seconds(60), absl::Seconds(30)));
-  };
-  join("one");
-  join("two");
-  members.PollUntil([&] { return members[0].owned().size() == 1 && members[1].owned().size() == 1; });
-  const std::vector<TopicPartition> owned = members[0].owned();
-  const Generation before = members[1].metadata().generation;
-  members.Remove(0);
-  join("one");
-  const std::size_t changes = members.changes(1).size();
-  members.PollUntil([&] { return members[2].owned().size() == 1; });
-  EXPECT_EQ(members[2].owned(), owned);
-  EXPECT_EQ(members[1].metadata().generation, before);
-  EXPECT_EQ(members.changes(1).size(), changes);
-}
-
-void AStaticMemberThatStaysAwayIsReplaced(BusUnderTest& bus) {
-  const std::string topic = bus.Topic(1);
-  const std::string group = bus.Name("group");
-  Members members;
-  members.Add(bus.Join(group, topic, "one", absl::Seconds(60), absl::Seconds(1)));
-  members.PollUntil([&] { return members.changes(0).size() == 1; });
-  members.Remove(0);
-  members.Add(bus.Join(group, topic, "two"));
-  members.PollUntil([&] { return members[1].owned().size() == 1; });
-}
-
-void AnInstanceThatIsTakenOverIsFenced(BusUnderTest& bus) {
-  const std::string topic = bus.Topic(1);
-  const std::string group = bus.Name("group");
-  auto first = bus.Join(group, topic, "one");
-  const absl::Duration deadline = MonotonicNow() + kLong;
-  while (first->owned().empty() && MonotonicNow() < deadline) EXPECT_TRUE(first->Poll(absl::Milliseconds(50)).ok());
-  auto second = bus.Join(group, topic, "one");
-  absl::Status fenced;
-  bool is_lost = false;
-  while (fenced.ok() && MonotonicNow() < deadline) {
-    EXPECT_TRUE(second->Poll(absl::Milliseconds(20)).ok());
-    const auto change = first->Poll(absl::Milliseconds(20));
-    fenced = change.status();
-    if (change.ok() && change->has_value() && (*change)->kind == OwnershipChange::Kind::kLost) is_lost = true;
-  }
-  EXPECT_EQ(fenced.code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_EQ(ReasonOf(fenced), "MEMBER_FENCED") << fenced;
-  EXPECT_TRUE(is_lost);
-  EXPECT_TRUE(first->owned().empty());
-  while (second->owned().empty() && MonotonicNow() < deadline) EXPECT_TRUE(second->Poll(absl::Milliseconds(50)).ok());
-  EXPECT_EQ(second->owned().size(), 1u);
 }
 
 void ATopicThatDoesNotExistIsNamed(BusUnderTest& bus) {
@@ -258,9 +203,6 @@ std::vector<BusCase> BusMembershipCases() {
           {"PartitionsAreGivenOnOnlyWhenTheOwnerPollsAgain", PartitionsAreGivenOnOnlyWhenTheOwnerPollsAgain},
           {"AnOwnerThatWasToldToLetGoMayLeaveInstead", AnOwnerThatWasToldToLetGoMayLeaveInstead},
           {"AnOwnerThatHangsLosesItsPartitions", AnOwnerThatHangsLosesItsPartitions},
-          {"AStaticMemberThatComesBackGoesOn", AStaticMemberThatComesBackGoesOn},
-          {"AStaticMemberThatStaysAwayIsReplaced", AStaticMemberThatStaysAwayIsReplaced},
-          {"AnInstanceThatIsTakenOverIsFenced", AnInstanceThatIsTakenOverIsFenced},
           {"ATopicThatDoesNotExistIsNamed", ATopicThatDoesNotExistIsNamed}};
 }
 

@@ -5,18 +5,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/reason.h"
 
 namespace daybook::bus::internal {
 
 using Kind = OwnershipChange::Kind;
 using State = GroupMember::State;
 
-// A static member's seat is its instance; it outlives the process.
-std::string Groups::SeatOf(const GroupMember& member) {
-  if (!member.options.instance_id.empty()) return "static " + member.options.instance_id;
-  return absl::StrCat("dynamic ", member.options.name, " ", member.id);
-}
+// Orders the members by their names.
+std::string Groups::SeatOf(const GroupMember& member) { return absl::StrCat(member.options.name, " ", member.id); }
 
 std::vector<std::string> Groups::MemberNames(const std::string& group) const {
   std::vector<std::string> names;
@@ -32,30 +28,8 @@ std::shared_ptr<GroupMember> Groups::Join(const MembershipOptions& options, absl
   member->options = options;
   member->id = absl::StrCat("member-", ++last_member_);
   member->last_poll = now;
-  std::shared_ptr<GroupMember>& seat = group.members[SeatOf(*member)];
-  const std::shared_ptr<GroupMember> before = std::exchange(seat, member);
-  if (before == nullptr) {
-    StartRebalance(group);
-    return member;
-  }
-  if (!before->away_since.has_value()) {
-    const bool has_heard = before->changes.empty() || before->changes.back().kind != Kind::kAcquired;
-    const bool is_owner = before->state == State::kMustHear || (before->state == State::kSettled && has_heard);
-    before->is_fenced = true;
-    before->changes.clear();
-    if (is_owner && !before->assigned.empty()) {
-      before->changes.push_back({Kind::kLost, before->assigned, before->generation});
-    }
-  }
-  if (before->state == State::kSettled) {  // goes on with what the seat has
-    member->state = State::kSettled;
-    member->assigned = before->assigned;
-    member->generation = before->generation;
-    if (!member->assigned.empty()) {
-      member->changes.push_back({Kind::kAcquired, member->assigned, member->generation});
-    }
-  }
-  before->state = State::kOut;
+  group.members[SeatOf(*member)] = member;
+  StartRebalance(group);
   return member;
 }
 
@@ -75,12 +49,6 @@ absl::StatusOr<std::optional<OwnershipChange>> Groups::Poll(const std::shared_pt
     if (change.kind == Kind::kRevoked) member->state = State::kMustLetGo;
     return change;
   }
-  if (member->is_fenced) {
-    return WithReason(
-        absl::FailedPreconditionError(absl::StrCat("another process has joined group ", member->options.group, " as ",
-                                                   member->options.instance_id)),
-        "MEMBER_FENCED");
-  }
   for (const std::string& topic : member->options.topics) {
     if (topics_.Find(topic) == nullptr) {
       return absl::NotFoundError(absl::StrCat("group ", member->options.group, ": there is no topic ", topic));
@@ -94,17 +62,8 @@ absl::StatusOr<std::optional<OwnershipChange>> Groups::Poll(const std::shared_pt
   return std::nullopt;
 }
 
-void Groups::Leave(const std::shared_ptr<GroupMember>& member, absl::Duration now) {
+void Groups::Leave(const std::shared_ptr<GroupMember>& member) {
   if (member->state == State::kOut) return;
-  if (!member->options.instance_id.empty()) {
-    member->away_since = now;
-    member->changes.clear();
-    if (member->state != State::kSettled) {
-      member->assigned.clear();
-      member->state = State::kReady;
-    }
-    return;
-  }
   Group& group = groups_[member->options.group];
   PutOut(group, member);
   member->changes.clear();
@@ -130,9 +89,7 @@ void Groups::Expire(absl::Duration now) {
     std::vector<std::shared_ptr<GroupMember>> gone;
     for (const auto& seat : group.members) {
       const GroupMember& member = *seat.second;
-      const bool is_gone = member.away_since.has_value() ? now - *member.away_since > member.options.session_timeout
-                                                         : now - member.last_poll > member.options.poll_interval_max;
-      if (is_gone) gone.push_back(seat.second);
+      if (now - member.last_poll > member.options.poll_interval_max) gone.push_back(seat.second);
     }
     for (const auto& member : gone) PutOut(group, member);
     if (!gone.empty()) StartRebalance(group);
@@ -157,7 +114,7 @@ void Groups::StartRebalance(Group& group) {
     GroupMember& member = *seat.second;
     if (member.state != State::kSettled) continue;
     const bool has_heard = member.changes.empty() || member.changes.back().kind != Kind::kAcquired;
-    if (member.away_since.has_value() || member.assigned.empty() || !has_heard) {
+    if (member.assigned.empty() || !has_heard) {
       if (!has_heard) member.changes.pop_back();
       member.assigned.clear();
       member.state = State::kReady;
@@ -195,7 +152,7 @@ void Groups::FinishRebalance(Group& group) {
     GroupMember& member = *seat.second;
     member.state = State::kSettled;
     member.generation = group.generation;
-    if (member.assigned.empty() || member.away_since.has_value()) continue;
+    if (member.assigned.empty()) continue;
     member.changes.push_back({Kind::kAcquired, member.assigned, member.generation});
   }
 }

@@ -21,15 +21,13 @@ struct GroupMember {
     kSettled,    // has what it was given
     kMustHear,   // has still to be told that its partitions are revoked
     kMustLetGo,  // has been told; its next Poll lets go
-    kOut,        // not in the group: it hung, or was taken over
+    kOut,        // not in the group: it hung, or has left
   };
 
   MembershipOptions options;
   std::string id;
   State state = State::kReady;
-  bool is_fenced = false;
   absl::Duration last_poll;
-  std::optional<absl::Duration> away_since;  // a static member that left and may come back
   std::vector<TopicPartition> assigned;
   Generation generation = Generation(-1);  // of what is assigned
   std::deque<OwnershipChange> changes;     // not told yet
@@ -43,10 +41,10 @@ class Groups {
   std::shared_ptr<GroupMember> Join(const MembershipOptions& options, absl::Duration now);
   // One step of a member's Poll: what it is told now.
   absl::StatusOr<std::optional<OwnershipChange>> Poll(const std::shared_ptr<GroupMember>& member, absl::Duration now);
-  void Leave(const std::shared_ptr<GroupMember>& member, absl::Duration now);
+  void Leave(const std::shared_ptr<GroupMember>& member);
   std::vector<std::string> MemberNames(const std::string& group) const;
 
-  // Removes those that hang or stay away.
+  // Removes those that hang.
   void Expire(absl::Duration now);
   // A topic has other partitions now.
   void OnTopicChanged(const std::string& topic);
@@ -58,7 +56,7 @@ class Groups {
 
  private:
   struct Group {
-    std::map<std::string, std::shared_ptr<GroupMember>> members;  // by instance or id
+    std::map<std::string, std::shared_ptr<GroupMember>> members;  // by name and id
     Generation generation = Generation(0);
     bool is_rebalancing = false;
     std::map<TopicPartition, Offset> committed;

@@ -113,10 +113,7 @@ class MemoryMembership : public Membership {
   }
   GroupMetadata metadata() const override {
     absl::MutexLock lock(&mu_);
-    return {.group = options_.group,
-            .member_id = member_->id,
-            .instance_id = options_.instance_id,
-            .generation = generation_};
+    return {.group = options_.group, .member_id = member_->id, .generation = generation_};
   }
   absl::StatusOr<std::vector<std::optional<Offset>>> Committed(std::span<const TopicPartition> partitions,
                                                                absl::Duration) override {
@@ -132,7 +129,7 @@ class MemoryMembership : public Membership {
  private:
   void DropOut() {
     if (std::exchange(has_left_, true)) return;
-    broker_.Locked([&](Everything all) { all.groups.Leave(member_, all.now); });
+    broker_.Locked([&](Everything all) { all.groups.Leave(member_); });
     absl::MutexLock lock(&mu_);
     owned_.clear();
     generation_ = Generation(-1);

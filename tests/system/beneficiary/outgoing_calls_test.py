@@ -157,7 +157,7 @@ class OutgoingCallsTest(unittest.TestCase):
             self.assertIn("TLS: ", service.wait_line("write-back to BOS is failing")["error"])
             self.assertIn(b"TLS: ", service.request("GET", "/write-back", edge="admin")[2])
 
-    def test_the_proxy_is_used_only_with_the_setting_if_the_server_is_reachable(self) -> None:
+    def test_the_proxy_is_used_only_with_the_setting(self) -> None:
         def reply(call: Call) -> Reply:
             return applied(call) if "daybook_id" in call.body else clear(call)
 
@@ -171,6 +171,13 @@ class OutgoingCallsTest(unittest.TestCase):
                 self.assertTrue(peer.wait(2))
             self.assertEqual({call.target for call in peer.calls},
                              {f"{prefix}/?k=1", f"{prefix}/internal/daybook/changes"})
+
+    def test_a_failed_connection_names_the_proxy_setting(self) -> None:
+        provider = self.peer(clear)
+        with self.start(f"--screening_url=http://{provider.address}/", "--screening_tries=1") as service, \
+             mock.patch.object(Exchange, "handle", lambda _: None):
+            self.assertEqual(self.screened(service, self.create(service, "One")), "NO_ANSWER")
+            self.assertIn("--outbound_proxy", service.wait_line("the screening provider returns no results")["error"])
 
     def test_calls_continue_the_callers_trace_with_or_without_a_collector(self) -> None:
         collector = self.peer(lambda _: (429, {"Retry-After": "1"}, {}) if len(collector.calls) == 1 else (200, {}, {}))

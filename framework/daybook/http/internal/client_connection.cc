@@ -33,6 +33,7 @@ constexpr absl::Duration kAttemptDelay = absl::Milliseconds(250);  // RFC 8305 Â
 
 ClientConnection::ClientConnection(ClientPool& pool)
     : pool_(pool),
+      proxy_(pool.proxy()),
       socket_(pool.context()),
       resolver_(pool.context()),
       connect_timer_(pool.context()),
@@ -41,7 +42,6 @@ ClientConnection::ClientConnection(ClientPool& pool)
 void ClientConnection::Connect(std::shared_ptr<ClientCall> first) {
   call_ = std::move(first);
   call_->connection = this;
-  if (pool_.options().proxy == ProxyUse::kAlways || !call_->direct_error.empty()) proxy_ = pool_.proxy();
   const std::string& host = proxy_ == nullptr ? pool_.host() : proxy_->host;
   const std::uint16_t port = proxy_ == nullptr ? pool_.port() : proxy_->port;
   connect_timer_.expires_after(absl::ToChronoNanoseconds(pool_.options().connect_timeout));
@@ -305,16 +305,10 @@ void ClientConnection::Fail(const absl::Status& error) {
   const auto self = shared_from_this();
   const std::shared_ptr<ClientCall> call = std::exchange(call_, nullptr);
   const bool stale = reused_ && !received_ && absl::IsUnavailable(error);
-  const bool tries_proxy = !socket_.is_open() && proxy_ == nullptr && pool_.proxy() != nullptr;
   Close();
   if (call == nullptr) return;
-  if (tries_proxy) {
-    call->direct_error = absl::StrCat(error.message(), "; ");
-    return pool_.Reconnect(call);
-  }
   const std::string way = proxy_ == nullptr ? "" : absl::StrCat("through the proxy ", proxy_->address, ": ");
-  absl::Status named(error.code(),
-                     absl::StrCat(pool_.options().address, ": ", call->direct_error, way, error.message()));
+  absl::Status named(error.code(), absl::StrCat(pool_.options().address, ": ", way, error.message()));
   if (const auto mark = error.GetPayload(kTlsRefusedPayload)) named.SetPayload(kTlsRefusedPayload, *mark);
   if (stale) return pool_.RetryOrFinish(call, named);
   pool_.Finish(call, named);

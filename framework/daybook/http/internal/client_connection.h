@@ -62,13 +62,13 @@ class ClientConnection : public std::enable_shared_from_this<ClientConnection> {
   void FailParse(const boost::system::error_code& error);
 
   ClientPool& pool_;
+  const Proxy* const proxy_;  // null: the connection is direct
   Socket socket_;
   SocketReader reader_{socket_};
   std::optional<boost::asio::ssl::stream<Socket&>> tls_;  // over socket_
   Resolver resolver_;
   boost::asio::steady_timer connect_timer_;
-  const Proxy* proxy_ = nullptr;  // null: the connection is direct
-  std::string proxy_bytes_;       // what is written to the proxy, or read from it
+  std::string proxy_bytes_;  // what is written to the proxy, or read from it
 
   // The first attempt that connects becomes socket_.
   std::deque<boost::asio::ip::tcp::endpoint> untried_;

@@ -40,11 +40,7 @@ absl::Status ClientPool::PrepareTls() {
 
 absl::Status ClientPool::PrepareProxy() {
   if (options_.proxy == ProxyUse::kNever) return absl::OkStatus();
-  const absl::StatusOr<std::optional<Proxy>> found = FindProxy(options_.tls ? "https" : "http", host_, port_);
-  if (found.ok()) proxy_ = *found;
-  if (found.ok() || options_.proxy == ProxyUse::kAlways) return found.status();
-  Log(LogLevel::kWarning, "the proxy cannot be used, so only direct connections are tried",
-      {{"address", options_.address}, {"error", std::string(found.status().message())}});
+  DAYBOOK_ASSIGN_OR_RETURN(proxy_, FindProxy(options_.tls ? "https" : "http", host_, port_));
   return absl::OkStatus();
 }
 

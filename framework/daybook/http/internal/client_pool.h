@@ -42,7 +42,6 @@ struct ClientCall {
   ClientConnection* connection = nullptr;  // null while it waits
   bool retried = false;
   daybook::internal::Lease memory{daybook::internal::Budget::OfProcess().outgoing_bytes()};  // of both messages
-  std::string direct_error;  // why a direct connection has failed, so that the proxy is tried; "" = none has
 };
 
 struct ClientCounters {

@@ -520,20 +520,17 @@ class ProxyTest : public ClientTest {
   std::string connect_head_;
 };
 
-TEST_F(ProxyTest, APlainRequestGoesToTheProxyOnlyWhenAskedOrUnreachable) {
+TEST_F(ProxyTest, APlainRequestGoesToTheProxyOnlyWhenAsked) {
   router_.Add(Method::kGet, "/", Text("direct"));
   Start();
   const std::string reachable = absl::StrCat("1.test:", server_->port());
-  const ScriptedServer proxy({Mirror, Mirror});
+  const ScriptedServer proxy({Mirror});
   setenv("http_proxy", absl::StrCat("ada:p%40ss@", proxy.address()).c_str(), 1);
   EXPECT_EQ(GetFrom(reachable, ProxyUse::kNever).value().body, "direct");
-  EXPECT_EQ(GetFrom(reachable, ProxyUse::kIfUnreachable).value().body, "direct");
   EXPECT_EQ(GetFrom(server_->address(), ProxyUse::kAlways).value().body, "direct");
   EXPECT_EQ(GetFrom(reachable, ProxyUse::kAlways).value().body,
             absl::StrCat("GET http://", reachable,
                          "/ HTTP/1.1\r\nProxy-Authorization: Basic YWRhOnBAc3M=\r\nHost: ", reachable, "\r\n\r\n"));
-  EXPECT_THAT(GetFrom("unknown.test:80", ProxyUse::kIfUnreachable).value().body,
-              HasSubstr("GET http://unknown.test:80/ "));
 }
 
 TEST_F(ProxyTest, TlsIsTunnelledAndChecked) {
@@ -589,7 +586,7 @@ TEST_F(ProxyTest, AnUnsupportedProxyStopsOnlyAClientThatNeedsIt) {
   Start();
   const std::string address = absl::StrCat("1.test:", server_->port());
   setenv("http_proxy", "socks5://ada:secret@unknown.test:1080", 1);
-  EXPECT_TRUE(GetFrom(address, ProxyUse::kIfUnreachable).ok());
+  EXPECT_TRUE(GetFrom(address, ProxyUse::kNever).ok());
   EXPECT_THAT(GetFrom(address, ProxyUse::kAlways).status().ToString(),
               ::testing::AllOf(HasSubstr("http_proxy must be like"), ::testing::Not(HasSubstr("secret"))));
 }

@@ -213,9 +213,8 @@ CallerHandler BatchHandler(runtime::Partition& partition, std::shared_ptr<Admiss
     {
       const runtime::CommandBatch batch(partition);
       for (std::size_t i = 0; i < requests.size(); ++i) {
-        http::ServeInsideDeferred(request, std::move(requests[i]), [answers, i](http::DeferredResponse response) {
-          answers->Take(i, std::move(response));
-        });
+        http::ServeInside(request, std::move(requests[i]),
+                          [answers, i](http::DeferredResponse response) { answers->Take(i, std::move(response)); });
       }
     }
     answers->Close();

@@ -156,14 +156,6 @@ void internal::AddModelStatus(const projection::ProjectionRunner& runner, const 
   status.AddText([&runner, &lags, &clock] { return AsText(runner, lags, clock); });
 }
 
-observe::AdminEndpoints::Endpoint StatusPage(const projection::ProjectionRunner& runner, const LagBoard& lags,
-                                             const Clock& clock, std::string data_dir) {
-  internal::StatusRegistry status;
-  internal::AddModelStatus(runner, lags, clock, status);
-  if (!data_dir.empty()) status.AddSerialized("data_dir", [json = std::move(data_dir)] { return json; });
-  return status.Page();
-}
-
 std::vector<std::string> NamesForCallers(const projection::ProjectionRunner& runner) {
   std::vector<std::string> names = runner.ServedNames();
   std::erase_if(names, IsTodoList);

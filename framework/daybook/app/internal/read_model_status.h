@@ -7,7 +7,6 @@
 #include "absl/status/status.h"
 #include "daybook/app/internal/metrics/lag_board.h"
 #include "daybook/base/clock.h"
-#include "daybook/observe/internal/admin_endpoints.h"
 #include "daybook/observe/internal/lag_watch.h"
 #include "daybook/observe/metrics.h"
 #include "daybook/projection/projector.h"
@@ -16,19 +15,11 @@ namespace daybook::app {
 
 namespace internal {
 class StatusRegistry;
-// Adds what StatusPage shows. The other arguments outlive the registry's page.
+// Adds to /status where each read model stands, and how long changes take through the stages up to it. With ?text, it
+// is a table. The other arguments outlive the registry's page.
 void AddModelStatus(const projection::ProjectionRunner& runner, const LagBoard& lags, const Clock& clock,
                     StatusRegistry& status);
 }  // namespace internal
-
-// The page /status of the admin address: where each read model stands, and how long changes take through the stages up
-// to it now. JSON; with ?text a table for people. `data_dir`: the JSON of the member with that name, if there is one.
-//
-//   options.pages.push_back(StatusPage(queries->runner(), lags));
-//
-// Thread safety: the page from any thread. Runner and board outlive it.
-observe::AdminEndpoints::Endpoint StatusPage(const projection::ProjectionRunner& runner, const LagBoard& lags,
-                                             const Clock& clock = Clock::System(), std::string data_dir = "");
 
 // The read models that callers know and wait for: all but versions that are not served, and the to-do lists of process
 // managers.

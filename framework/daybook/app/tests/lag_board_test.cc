@@ -7,6 +7,7 @@
 #include <string>
 
 #include "daybook/app/internal/read_model_status.h"
+#include "daybook/app/internal/status_registry.h"
 #include "daybook/app/tests/parcel.h"
 
 namespace daybook::app {
@@ -115,7 +116,9 @@ TEST(QueryStatusTest, ThePageShowsEveryReadModelAndItsStages) {
   observe::Metrics metrics;
   LagBoard board(metrics, "bos");
   Show(board.handler(), {});
-  const auto page = StatusPage((*engine)->models(), board);
+  internal::StatusRegistry status;
+  internal::AddModelStatus((*engine)->models(), board, Clock::System(), status);
+  const auto page = status.Page();
   EXPECT_EQ(page.path, "/status");
   const auto json = page.answer("");
   EXPECT_EQ(json.status, 200);

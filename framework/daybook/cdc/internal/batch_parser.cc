@@ -7,7 +7,7 @@
 
 namespace daybook::cdc::internal {
 
-BatchParser::BatchParser(const Catalog* catalog, ChangeParserOptions options) : parser_(catalog, std::move(options)) {}
+BatchParser::BatchParser(const Catalog* catalog, ChangeParserOptions options) : parser_(catalog, options) {}
 
 BatchParser::~BatchParser() {
   End();

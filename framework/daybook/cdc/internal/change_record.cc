@@ -111,8 +111,7 @@ std::string MessageContent(std::string_view text) {
 }  // namespace
 
 struct ChangeParser::Impl {
-  Impl(const Catalog* c, ChangeParserOptions o)
-      : catalog(c), is_mirror(o.is_mirror), columns(std::move(o.unavailable_value)) {
+  Impl(const Catalog* c, ChangeParserOptions o) : catalog(c), is_mirror(o.is_mirror) {
     column_order.resize(catalog->tables().size());
   }
 
@@ -669,7 +668,7 @@ absl::Status ChangeParser::Impl::ParseValue(const Record& record, Change& change
 }
 
 ChangeParser::ChangeParser(const Catalog* catalog, ChangeParserOptions options)
-    : impl_(std::make_unique<Impl>(catalog, std::move(options))) {}
+    : impl_(std::make_unique<Impl>(catalog, options)) {}
 ChangeParser::~ChangeParser() = default;
 
 absl::Status ChangeParser::Parse(const Record& record, Change& change) {

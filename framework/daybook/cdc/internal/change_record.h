@@ -80,7 +80,6 @@ struct Change {
 };
 
 struct ChangeParserOptions {
-  std::string unavailable_value = "__debezium_unavailable_value";
   bool is_mirror = false;  // an unknown, missing or mistyped column sets Change::mismatch
 };
 

@@ -119,10 +119,10 @@ absl::Status ColumnReader::ReadTime(json::value value, const Column& column, Val
 }
 
 // The placeholder, or what column.truncate.to.…chars leaves of it.
-bool ColumnReader::IsPlaceholder(std::string_view text) const {
+bool ColumnReader::IsPlaceholder(std::string_view text) {
   constexpr std::size_t kShortest = 10;
-  const std::string_view whole = unavailable_;
-  return text == whole || (text.size() >= kShortest && whole.substr(0, text.size()) == text);
+  constexpr std::string_view kWhole = "__debezium_unavailable_value";
+  return text.size() >= kShortest && kWhole.starts_with(text);
 }
 
 absl::Status ColumnReader::Read(json::value value, const Column& column, Value& out, bool& is_left_out) const {

@@ -30,9 +30,6 @@ absl::StatusOr<ColumnForms> ReadColumnForms(std::string_view schema);
 // Thread safety: one thread at a time.
 class ColumnReader {
  public:
-  // `unavailable`: what stands in the place of a value left out.
-  explicit ColumnReader(std::string unavailable) : unavailable_(std::move(unavailable)) {}
-
   // Of the present record; nullptr: it has no schema. Not owned.
   void set_forms(const ColumnForms* forms) { forms_ = forms; }
   const ColumnForms* forms() const { return forms_; }
@@ -47,9 +44,8 @@ class ColumnReader {
   absl::Status ReadTime(simdjson::ondemand::value value, const Column& column, Value& out) const;
   std::optional<std::string> DecimalFromText(std::string_view raw, const Column& column) const;
   ColumnForm FormOf(const Column& column) const;
-  bool IsPlaceholder(std::string_view text) const;
+  static bool IsPlaceholder(std::string_view text);
 
-  const std::string unavailable_;
   const ColumnForms* forms_ = nullptr;
 };
 

@@ -83,7 +83,7 @@ Gateway::Impl::Impl(GatewayOptions o, store::KeyValue* k)
     : options(std::move(o)),
       catalog(options.catalog),
       kv(k),
-      parser(&options.catalog, {options.unavailable_value, options.is_mirror}),
+      parser(&options.catalog, {.is_mirror = options.is_mirror}),
       dead_letters(options.dead_letter_directory, options.name),
       bad_lines(kBadLineEntry, options.bad_lines_max),
       role(options.role),

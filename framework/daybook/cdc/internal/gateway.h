@@ -62,7 +62,6 @@ struct GatewayOptions {
   absl::Duration delay_max = absl::Seconds(1);             // debounce: emitted after this long in any case
   absl::Duration transaction_timeout = absl::Seconds(30);  // then a transaction is listed as incomplete
   absl::Duration parked_ttl = absl::InfiniteDuration();    // a parked aggregate is also written as a dead letter
-  std::string unavailable_value = "__debezium_unavailable_value";
 
   std::size_t emissions_per_batch_max = 2000;  // aggregates
   std::size_t fan_out_chunk = 1000;            // rows looked at per batch for a shared row's change (rule R11)

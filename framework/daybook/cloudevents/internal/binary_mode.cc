@@ -317,6 +317,4 @@ absl::StatusOr<Context> DecodeBinary(std::span<const Header> headers) {
   return decoder.Finish();
 }
 
-bool IsBinaryMode(std::span<const Header> headers) { return FindHeader(headers, "ce_specversion").has_value(); }
-
 }  // namespace daybook::cloudevents

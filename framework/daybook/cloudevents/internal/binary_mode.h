@@ -66,9 +66,6 @@ absl::Status EncodeBinary(const Context& context, HeaderList& headers);
 // its id must be a UUID.
 absl::StatusOr<Context> DecodeBinary(std::span<const Header> headers);
 
-// True if the headers are those of a CloudEvent in binary mode at all.
-bool IsBinaryMode(std::span<const Header> headers);
-
 }  // namespace daybook::cloudevents
 
 #endif  // DAYBOOK_CLOUDEVENTS_INTERNAL_BINARY_MODE_H_

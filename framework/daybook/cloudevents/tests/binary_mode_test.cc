@@ -223,7 +223,6 @@ TEST(BinaryModeTest, RubbishIsAnErrorThatNamesTheAttribute) {
   const std::vector<Header> twice = {{"ce_type", "a"}, {"ce_type", "a"}};
   EXPECT_THAT(std::string(DecodeBinary(twice).status().message()), HasSubstr("type occurs twice"));
   EXPECT_THAT(std::string(DecodeBinary({}).status().message()), HasSubstr("specversion is missing"));
-  EXPECT_FALSE(IsBinaryMode({}));
 }
 
 TEST(HeaderListTest, KeepsOrderRepeatedNamesAndNulls) {

@@ -478,7 +478,7 @@ absl::Status Instance::Join(const std::vector<HostedPartition*>& partitions) {
       .journal = *watch_,
       .producer = *producer_,
       .partitions = [this] { return Partitions(); },
-      .join = [=, this] { return Member::JoinWith(group, *bus_, partitions, proposed); },
+      .join = [=, this] { return Member::Join(group, *bus_, partitions, proposed); },
       .on_resignation = [this](const absl::Status& isolation) { SuspendCommands(isolation); }});
   return candidacy_->Start();
 }

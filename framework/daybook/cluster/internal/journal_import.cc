@@ -425,12 +425,6 @@ absl::StatusOr<ImportReport> RunImport(
 
 }  // namespace
 
-absl::StatusOr<ImportReport> ImportLogs(const ImportOptions& options, bus::Bus& bus,
-                                        const std::vector<const store::RocksEventReader*>& logs,
-                                        const std::vector<store::EventStore*>& copies) {
-  return ImportLogs(options, bus, logs, copies.size(), [&copies] { return copies; });
-}
-
 absl::StatusOr<ImportReport> ImportLogs(
     const ImportOptions& options, bus::Bus& bus, const std::vector<const store::RocksEventReader*>& logs,
     std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_copies) {

@@ -48,11 +48,12 @@ struct ImportReport {
   std::uint64_t outcomes = 0;
 };
 
-// Copies the logs of a service that ran alone into an empty journal, so that several instances can continue. `copies`
-// has an empty store for each partition of the journal, which is then this instance's copy.
+// Copies the logs of a service that ran alone into an empty journal, so that several instances can continue.
+// `open_copies` is called only once the logs are known to fit a journal of so many partitions. It can create the topic,
+// and returns an empty store for each partition, which is then this instance's replica.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(const auto log, store::RocksEventReader::Open("/var/lib/payees/events/0"));
-//   DAYBOOK_ASSIGN_OR_RETURN(const ImportReport done, ImportLogs(options, bus, {log.get()}, copies));
+//   DAYBOOK_ASSIGN_OR_RETURN(const ImportReport done, ImportLogs(options, bus, {log.get()}, 16, open_copies));
 //
 // Events keep everything but their positions, and those too if each log becomes one partition. Process managers need
 // that, or a multiple of the old number of partitions. Repeated commands get their first outcome, with another
@@ -67,12 +68,6 @@ struct ImportReport {
 //                        says what to do.
 //   kDataLoss            a log is damaged
 //   kUnavailable         no broker answers
-absl::StatusOr<ImportReport> ImportLogs(const ImportOptions& options, bus::Bus& bus,
-                                        const std::vector<const store::RocksEventReader*>& logs,
-                                        const std::vector<store::EventStore*>& copies);
-
-// The same, but `open_copies` is called only once the logs are known to fit a journal of so many partitions. It can
-// create the topic, and returns the copies.
 absl::StatusOr<ImportReport> ImportLogs(
     const ImportOptions& options, bus::Bus& bus, const std::vector<const store::RocksEventReader*>& logs,
     std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_copies);

@@ -110,10 +110,4 @@ absl::StatusOr<Term> OwnerSearch::FindIn(const bus::TopicPartition& journal, con
   return Term{owner->epoch, owner->writer, RecordNumber(1), owner->generation, owner->address};
 }
 
-absl::StatusOr<std::string> FindOwner(bus::Bus& bus, const bus::TopicPartition& journal, absl::Duration timeout) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<OwnerSearch> search, OwnerSearch::Open(bus));
-  DAYBOOK_ASSIGN_OR_RETURN(const Term term, search->Find(journal, timeout));
-  return term.address;
-}
-
 }  // namespace daybook::cluster

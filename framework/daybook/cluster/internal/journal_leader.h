@@ -61,15 +61,6 @@ class OwnerSearch {
   std::map<bus::TopicPartition, std::pair<bus::Offset, Term>> found_;
 };
 
-// Where the instance takes commands that began the last term of a partition. It may be gone since. "": no instance has
-// begun one.
-//
-//   DAYBOOK_ASSIGN_OR_RETURN(const std::string address,
-//                            FindOwner(bus, {"payees.journal", bus::BusPartition(3)}, absl::Seconds(10)));
-//
-// Thread safety: a free function. Errors as OwnerSearch::Find.
-absl::StatusOr<std::string> FindOwner(bus::Bus& bus, const bus::TopicPartition& journal, absl::Duration timeout);
-
 }  // namespace daybook::cluster
 
 #endif  // DAYBOOK_CLUSTER_INTERNAL_JOURNAL_LEADER_H_

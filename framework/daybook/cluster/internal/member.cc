@@ -1,6 +1,5 @@
 #include "daybook/cluster/internal/member.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <utility>
@@ -26,23 +25,7 @@ bool IsJoinRefusal(const absl::Status& status) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Member>> Member::Join(const bus::MembershipOptions& options, bus::Bus& bus,
-                                                     std::vector<HostedPartition*> partitions, Acquired acquired) {
-  const auto assign = [partitions, acquired = std::move(acquired)](bus::Generation generation,
-                                                                   const std::vector<bool>& is_ours) {
-    if (acquired && std::find(is_ours.begin(), is_ours.end(), true) != is_ours.end()) acquired(is_ours);
-    for (std::size_t i = 0; i < partitions.size(); ++i) {
-      if (is_ours[i]) {
-        partitions[i]->Assign(generation);
-      } else {
-        partitions[i]->Unassign();
-      }
-    }
-  };
-  return JoinWith(options, bus, std::move(partitions), assign);
-}
-
-absl::StatusOr<std::unique_ptr<Member>> Member::JoinWith(const bus::MembershipOptions& options, bus::Bus& bus,
-                                                         std::vector<HostedPartition*> partitions, Proposed proposed) {
+                                                     std::vector<HostedPartition*> partitions, Proposed proposed) {
   absl::StatusOr<std::unique_ptr<bus::Membership>> membership = bus.Join(options);
   if (!membership.ok()) return membership.status();
   const absl::Duration deadline = MonotonicNow() + kFirstResponseTimeout;

@@ -16,15 +16,14 @@
 #include "daybook/bus/internal/bus.h"
 #include "daybook/bus/internal/membership.h"
 #include "daybook/cluster/internal/hosted_partition.h"
-#include "daybook/cluster/internal/replica.h"
 
 namespace daybook::cluster {
 
-// An instance in the group that shares out the partitions of a journal. It tells the replicas for which partitions the
-// group proposes this instance.
+// An instance in the group that shares out the partitions of a journal. It reports for which partitions the group
+// proposes this instance.
 //
 //   const bus::MembershipOptions options = {.group = "payees", .topics = {"payees.journal"}};
-//   DAYBOOK_ASSIGN_OR_RETURN(auto member, Member::Join(options, bus, replicas));
+//   DAYBOOK_ASSIGN_OR_RETURN(auto member, Member::Join(options, bus, partitions, assign));
 //   …
 //   member->Leave();       // first, so that others take over
 //   for (auto& replica : replicas) replica->Stop(grace);
@@ -35,23 +34,13 @@ namespace daybook::cluster {
 // Thread safety: every method from any thread.
 class Member {
  public:
-  // Is told which partitions the group has given to this instance, by their numbers, before they are assigned.
-  using Acquired = std::function<void(const std::vector<bool>& is_ours)>;
+  // Is told the group's generation and this instance's partitions, which may be none. Generation -1 = no member.
+  using Proposed = std::function<void(bus::Generation generation, const std::vector<bool>& is_ours)>;
 
   // `partitions` has all of the journal in order. They and the bus outlive it. Waits a few seconds for the brokers'
   // first response. Errors as Bus::Join; kInvalidArgument: the brokers refuse an option, such as the session timeout.
   static absl::StatusOr<std::unique_ptr<Member>> Join(const bus::MembershipOptions& options, bus::Bus& bus,
-                                                      std::vector<HostedPartition*> partitions,
-                                                      Acquired acquired = nullptr);
-  static absl::StatusOr<std::unique_ptr<Member>> Join(const bus::MembershipOptions& options, bus::Bus& bus,
-                                                      const std::vector<Replica*>& replicas) {
-    return Join(options, bus, std::vector<HostedPartition*>(replicas.begin(), replicas.end()));
-  }
-  // Is told the group's generation and this instance's partitions, which may be none. Generation -1 = no member.
-  using Proposed = std::function<void(bus::Generation generation, const std::vector<bool>& is_ours)>;
-  // Like Join, but leaves it to `proposed` to assign the partitions.
-  static absl::StatusOr<std::unique_ptr<Member>> JoinWith(const bus::MembershipOptions& options, bus::Bus& bus,
-                                                          std::vector<HostedPartition*> partitions, Proposed proposed);
+                                                      std::vector<HostedPartition*> partitions, Proposed proposed);
   ~Member() { Leave(); }
 
   // Partitions go to other instances at once. This one continues until they begin.

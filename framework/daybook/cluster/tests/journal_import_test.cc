@@ -118,7 +118,7 @@ class JournalImportTest : public ::testing::TestWithParam<std::size_t> {
     for (const auto& log : logs_) logs.push_back(log.get());
     std::vector<store::EventStore*> copies;
     for (const auto& copy : copies_) copies.push_back(copy.get());
-    return ImportLogs(options, *bus_, logs, copies);
+    return ImportLogs(options, *bus_, logs, copies.size(), [&] { return copies; });
   }
   std::uint64_t Events() const {
     std::uint64_t events = 0;
@@ -376,7 +376,7 @@ TEST(JournalImportOfProcessesTest, TheyNeedAMultipleOfTheirPartitions) {
     options.partition_of = [partitions](const StreamId& stream) {
       return runtime::PartitionOf(stream, {}, partitions);
     };
-    const absl::Status done = ImportLogs(options, *brokers, from, copies).status();
+    const absl::Status done = ImportLogs(options, *brokers, from, copies.size(), [&] { return copies; }).status();
     if (partitions != kPartitions) {
       EXPECT_THAT(std::string(done.message()), HasSubstr("--partitions=4"));
       continue;

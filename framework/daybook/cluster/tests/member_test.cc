@@ -34,7 +34,7 @@ constexpr std::size_t kPartitions = 4;
 class Node {
  public:
   Node(bus::Bus& bus, std::string address) : producer_(*bus.NewProducer({.name = "journal"})) {
-    std::vector<Replica*> replicas;
+    std::vector<HostedPartition*> replicas;
     for (std::size_t i = 0; i < kPartitions; ++i) {
       stores_[i] = store::NewMemoryEventStore();
       ReplicaOptions options;
@@ -48,7 +48,11 @@ class Node {
       accounts_[i] = std::make_unique<runtime::Executor<Account>>(replicas_[i]->partition());
       replicas.push_back(replicas_[i].get());
     }
-    auto member = Member::Join({.group = "nodes", .topics = {"journal"}}, bus, replicas);
+    const auto assign = [replicas](bus::Generation generation, const std::vector<bool>& is_ours) {
+      for (std::size_t i = 0; i < replicas.size(); ++i)
+        is_ours[i] ? replicas[i]->Assign(generation) : replicas[i]->Unassign();
+    };
+    auto member = Member::Join({.group = "nodes", .topics = {"journal"}}, bus, replicas, assign);
     EXPECT_TRUE(member.ok()) << member.status();
     member_ = *std::move(member);
   }

@@ -363,12 +363,6 @@ void CommandLinks::Execute(const std::string& address, runtime::CommandMessage c
   LinkTo(address).Execute(command, std::move(done));
 }
 
-absl::StatusOr<std::vector<CopyState>> CommandLinks::DescribeCopies(const std::string& address,
-                                                                    absl::Duration timeout) {
-  v1::PeerReport unused;
-  return ExchangeReports(address, {}, timeout, unused);
-}
-
 absl::StatusOr<std::vector<CopyState>> CommandLinks::ExchangeReports(const std::string& address,
                                                                      const v1::PeerReport& ours, absl::Duration timeout,
                                                                      v1::PeerReport& theirs) {

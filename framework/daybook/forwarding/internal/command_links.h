@@ -73,17 +73,13 @@ class CommandLinks final : public runtime::CommandTransport {
 
   void Execute(const std::string& address, runtime::CommandMessage command, runtime::OutcomeHandler done) override;
 
-  // How the copies of the instance at `address` are, by the number of the partition. Waits for its answer.
-  // kUnavailable, kDeadlineExceeded: it has given none.
-  absl::StatusOr<std::vector<CopyState>> DescribeCopies(const std::string& address, absl::Duration timeout);
-
   // For RemoteEventStore: asks the instance at `address` what its copy of a partition holds.
   absl::Status Read(const std::string& address, const v1::ReadRequest& question, absl::Duration timeout,
                     v1::ReadAnswer& answer);
 
-  // Internal to the framework: like DescribeCopies, with the whole response.
+  // Asks the instance at `address` about its replicas. kUnavailable, kDeadlineExceeded: it has not responded.
   absl::Status Describe(const std::string& address, absl::Duration timeout, v1::Copies& response);
-  // Internal to the framework: like DescribeCopies, and exchanges reports.
+  // Like Describe, but exchanges reports, and returns the replicas by the number of their partition.
   absl::StatusOr<std::vector<CopyState>> ExchangeReports(const std::string& address, const v1::PeerReport& ours,
                                                          absl::Duration timeout, v1::PeerReport& theirs);
   // Internal to the framework: starts to fetch stored events. The links must outlive the result.

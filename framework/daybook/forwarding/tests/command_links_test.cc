@@ -36,7 +36,8 @@ TEST(CommandLinksTest, AnInstanceTellsOfItsCopiesWhileItRuns) {
   std::unique_ptr<CommandServer> server = start();
   const auto links = CommandLinks::Open({});
   ASSERT_TRUE(links.ok()) << links.status();
-  const auto ask = [&] { return (*links)->DescribeCopies(address, absl::Seconds(20)); };
+  v1::PeerReport report;
+  const auto ask = [&] { return (*links)->ExchangeReports(address, {}, absl::Seconds(20), report); };
   const auto told = ask();
   ASSERT_TRUE(told.ok()) << told.status();
   ASSERT_EQ(told->size(), 2u);
@@ -62,7 +63,8 @@ TEST(CommandLinksTest, LinksIgnoreTheProxyVariables) {
     setenv(variable, absl::StrCat("http://", address).c_str(), 1);  // the server would refuse CONNECT
     const auto links = CommandLinks::Open({});
     ASSERT_TRUE(links.ok()) << links.status();
-    EXPECT_EQ((*links)->DescribeCopies(address, absl::Seconds(20)).status(), absl::OkStatus()) << variable;
+    v1::Copies copies;
+    EXPECT_EQ((*links)->Describe(address, absl::Seconds(20), copies), absl::OkStatus()) << variable;
     unsetenv(variable);
   }
 }
@@ -71,11 +73,12 @@ TEST(CommandLinksTest, LinksIgnoreTheProxyVariables) {
 int RefusedCalls(const std::string& address, const PeerSecret& secret) {
   const absl::Duration timeout = absl::Seconds(20);
   const auto links = CommandLinks::Open({.secret = secret}).value();
+  v1::Copies copies;
   v1::ReadAnswer read;
   const auto take = [](const FolderPiece& /*piece*/) { return absl::OkStatus(); };
   int refused = 0;
   for (const absl::Status& status :
-       {links->DescribeCopies(address, timeout).status(), links->Read(address, {}, timeout, read),
+       {links->Describe(address, timeout, copies), links->Read(address, {}, timeout, read),
         links->Fetch(address, {}, timeout)->Wait(timeout).value(), links->Ask(address, "", "", timeout, {}).status(),
         CopyFolder({.address = address, .secret = secret}, take)}) {
     refused += ReasonOf(status) == "PEER_REFUSED" ? 1 : 0;

@@ -239,10 +239,6 @@ absl::StatusOr<VerifyReport> OpenAndVerify(const App& app, const std::string& da
 
 }  // namespace
 
-absl::StatusOr<VerifyReport> VerifyStores(const App& app, store::EventStore& events, store::KeyValue& read_models) {
-  return VerifyStores(app, std::vector{&events}, read_models);
-}
-
 absl::StatusOr<VerifyReport> VerifyStores(const App& app, const std::vector<store::EventStore*>& logs,
                                           store::KeyValue& read_models) {
   VerifyReport report;

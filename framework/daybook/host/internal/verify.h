@@ -41,9 +41,8 @@ struct VerifyReport {
 // damaged; the message says where. The check needs memory for one copy of the read models.
 absl::StatusOr<VerifyReport> Verify(const App& app, const std::string& data_dir);
 
-// Like Verify, for stores that are already open. `read_models` holds what the projections have written so far.
-absl::StatusOr<VerifyReport> VerifyStores(const App& app, store::EventStore& events, store::KeyValue& read_models);
-// Like the overload above, with the logs of all partitions in order.
+// Like Verify, for stores that are already open. `logs` has all partitions in order, and `read_models` holds what the
+// projections have written so far.
 absl::StatusOr<VerifyReport> VerifyStores(const App& app, const std::vector<store::EventStore*>& logs,
                                           store::KeyValue& read_models);
 

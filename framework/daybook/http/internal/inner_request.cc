@@ -53,12 +53,7 @@ std::optional<Problem> RefusalOf(const Exchange& outer, const Exchange& inner) {
 
 }  // namespace
 
-void ServeInside(const Request& outer, InnerRequest inner, absl::AnyInvocable<void(Response)> done) {
-  ServeInsideDeferred(outer, std::move(inner),
-                      [done = std::move(done)](DeferredResponse response) mutable { done(BuildResponse(response)); });
-}
-
-void ServeInsideDeferred(const Request& outer, InnerRequest inner, absl::AnyInvocable<void(DeferredResponse)> done) {
+void ServeInside(const Request& outer, InnerRequest inner, absl::AnyInvocable<void(DeferredResponse)> done) {
   const std::shared_ptr<const Exchange>& around = internal::InnerExchange::Of(outer);
   const std::shared_ptr<Exchange> exchange = MakeInnerExchange(around, std::move(inner));
   exchange->answer_to = std::move(done);

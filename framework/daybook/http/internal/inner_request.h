@@ -26,15 +26,13 @@ struct InnerRequest {
 };
 
 // Serves `inner` with the routes of the server that received `outer`, as if the same caller had sent it separately. The
-// handler runs within this call. `done` receives the response once, on any thread. A request to the route of `outer`
-// itself is refused with 400, which prevents unbounded nesting.
+// handler runs within this call. `done` is called once, on any thread, and decides on which thread the response is
+// built. A request to the route of `outer` itself is refused with 400, which prevents unbounded nesting.
 //
-//   ServeInside(request, {Method::kPost, "/payees/7:suspend", headers, "{}"}, [](Response answer) { … });
+//   ServeInside(request, {Method::kPost, "/payees/7:suspend", headers, "{}"}, [](DeferredResponse response) { … });
 //
 // Thread safety: from any thread.
-void ServeInside(const Request& outer, InnerRequest inner, absl::AnyInvocable<void(Response)> done);
-// The same, but the caller decides on which thread the response is built.
-void ServeInsideDeferred(const Request& outer, InnerRequest inner, absl::AnyInvocable<void(DeferredResponse)> done);
+void ServeInside(const Request& outer, InnerRequest inner, absl::AnyInvocable<void(DeferredResponse)> done);
 
 }  // namespace daybook::http
 

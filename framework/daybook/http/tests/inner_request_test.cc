@@ -24,8 +24,9 @@ class InnerRequestTest : public ServerFixture {
                          std::string(text.substr(blank + 1, line - blank - 1)),
                          {{"X-Inner", "yes"}, {"X-Both", "inner"}},
                          std::string(text.substr(line + 1))};
-      ServeInside(request, std::move(inner),
-                  [responder = std::move(responder)](Response answer) mutable { responder.Send(std::move(answer)); });
+      ServeInside(request, std::move(inner), [responder = std::move(responder)](DeferredResponse response) mutable {
+        responder.Send(BuildResponse(response));
+      });
     });
     router_.Add(Method::kPut, "/things/{id}", Answering([](const Request& request) {
                   EXPECT_EQ(request.route(), "/things/{id}");

@@ -89,11 +89,6 @@ bool Sweeper::is_sweeping() const {
   return activity_ != kAwaitingPeers && (is_requested_ || !activity_.empty());
 }
 
-std::uint64_t Sweeper::ended() const {
-  const absl::MutexLock lock(&mu_);
-  return ended_;
-}
-
 absl::Status Sweeper::error() const {
   const absl::MutexLock lock(&mu_);
   return error_;

@@ -36,8 +36,7 @@ class Sweeper {
 
   Sweeper(Schedule schedule, Sweep sweep, app::Host& host);
 
-  // Returns the value that ended() has when the requested sweep has ended. kFailedPrecondition: the sweep
-  // is off.
+  // Returns how many sweeps will have ended with the requested one. kFailedPrecondition: the sweep is off.
   absl::StatusOr<std::uint64_t> Request() ABSL_LOCKS_EXCLUDED(mu_);
   // For a sweep that no operator has asked for. Returns whether it will start, which it does not during the first wait.
   bool Hasten() ABSL_LOCKS_EXCLUDED(mu_);
@@ -47,7 +46,6 @@ class Sweeper {
   bool HasHostStarted() const;
   // Returns whether a sweep is about to run, or has work left here. Two instances thus never wait for each other.
   bool is_sweeping() const ABSL_LOCKS_EXCLUDED(mu_);
-  std::uint64_t ended() const ABSL_LOCKS_EXCLUDED(mu_);
   // Returns the error of the last sweep.
   absl::Status error() const ABSL_LOCKS_EXCLUDED(mu_);
   void Describe(v1::ErasureReport& report) const ABSL_LOCKS_EXCLUDED(mu_);

@@ -72,6 +72,17 @@ TEST_F(SweepTest, ANewBuildTakesNoTagOfAnErasedStreamForADifference) {
   EXPECT_THAT(Traces(), IsEmpty());
 }
 
+TEST_F(SweepTest, RemovesASurplusTagThatHasArrivedAfterTheCheck) {
+  Start();
+  ASSERT_TRUE(Admit("a", kName));
+  const Position admitted = engine().store().FindTag(absl::StrCat("name:", kName)).value();
+  // A leader of another release would store it.
+  ASSERT_TRUE(engine().store().AddTags({{absl::StrCat("surname:", kName), admitted}}).ok());
+  Forget("a");
+  EXPECT_EQ(SweepNow().pending(), 0U);
+  EXPECT_THAT(Traces(), IsEmpty());
+}
+
 TEST_F(SweepTest, WaitsForTheSecondTableOfARebuild) {
   Start();
   ASSERT_TRUE(Admit("a", kName));

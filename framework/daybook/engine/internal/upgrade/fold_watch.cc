@@ -67,8 +67,8 @@ absl::Status FoldWatch::Check(Pacer& pacer) {
   });
 }
 
-void FoldWatch::RepairTagsAfterLookUps(const std::stop_token& stop) {
-  if (tags_) tags_->RepairAfterLookUps(stop);
+void FoldWatch::RepairTagsOnDemand(const std::stop_token& stop) {
+  if (tags_) tags_->RepairOnDemand(stop);
 }
 
 bool FoldWatch::IsCorrected(const std::string& category) const {

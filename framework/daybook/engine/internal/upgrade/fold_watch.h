@@ -24,7 +24,7 @@ namespace daybook::app::internal {
 // difference is handled like a raised version, once per build. A query service compares its own rows, and leaves the
 // external models to the command side, which writes them.
 //
-// Thread safety: one thread each for Check, CheckExternalModels and RepairTagsAfterLookUps; the other methods from any.
+// Thread safety: one thread each for Check, CheckExternalModels and RepairTagsOnDemand; the other methods from any.
 // The engine outlives it.
 class FoldWatch {
  public:
@@ -37,8 +37,8 @@ class FoldWatch {
   absl::Status Check(Pacer& pacer);
   // Compares the external models that ask for it. They do so again after a restore of their database.
   absl::Status CheckExternalModels(Pacer& pacer);
-  // As TagWatch::RepairAfterLookUps.
-  void RepairTagsAfterLookUps(const std::stop_token& stop);
+  // As TagWatch::RepairOnDemand.
+  void RepairTagsOnDemand(const std::stop_token& stop);
   // Describes the differences, and what cannot be compared; "" if there is nothing to say.
   std::string report() const ABSL_LOCKS_EXCLUDED(mu_);
 

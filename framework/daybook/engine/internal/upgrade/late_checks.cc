@@ -42,7 +42,7 @@ void LateChecks::Start() {
   thread_ = daybook::internal::StartThread("late-checks", [this](const std::stop_token& stop) { Run(stop); });
   if (folds_ && !EngineCore::Of(engine_).has_external_events()) {
     tag_thread_ = daybook::internal::StartThread(
-        "tag-repair", [this](const std::stop_token& stop) { folds_->RepairTagsAfterLookUps(stop); });
+        "tag-repair", [this](const std::stop_token& stop) { folds_->RepairTagsOnDemand(stop); });
   }
   const auto is_external = [this](const std::string& model) {
     return projection::internal::RunnerAccess::External(engine_.models(), model) != nullptr;

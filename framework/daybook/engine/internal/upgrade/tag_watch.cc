@@ -11,6 +11,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
+#include "daybook/store/internal/movable_log.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -32,11 +33,27 @@ TagWatch::TagWatch(Engine& engine, const runtime::internal::OpsRegistry& registr
       has_tags_(std::ranges::any_of(EngineCore::Of(engine).aggregates(),
                                     [](const auto& one) { return one.tags.has_value(); })) {
   registry.lacks_tags = progress.record().progress.contains(kTagRepairPass) && !progress.IsFinished(kTagRepairPass);
-  const LogReader::Progress repair = [&registry, is_repairing = is_repairing_](const ErasingEvent& /*event*/) {
-    return registry.lacks_tags || *is_repairing ? absl::UnavailableError("the tags are being rebuilt")
-                                                : absl::OkStatus();
-  };
+  const LogReader::Progress repair = std::bind_front(&TagWatch::CheckErasure, this);
   EngineCore::Of(engine).readers().push_back({"tag repair", [repair] { return repair; }});
+}
+
+absl::Status TagWatch::CheckErasure(const ErasingEvent& event) {
+  if (registry_.lacks_tags || is_repairing_) return absl::UnavailableError("the tags are being rebuilt");
+  if (!EngineCore::Of(engine_).backend().IsLocal(event.place.partition)) return absl::OkStatus();
+  const std::shared_ptr<store::EventStore> replica = MovableReplicaOf(event.place.partition);
+  const absl::MutexLock lock(&cleared_mu_);
+  const Cleared& cleared = cleared_[event.place.partition];
+  if (cleared.replica.lock() == replica && cleared.end >= event.place.position) return absl::OkStatus();
+  if (!is_searching_) {
+    registry_.has_surplus_tag = true;
+    registry_.has_surplus_tag.notify_all();
+  }
+  return absl::UnavailableError("the tags are being compared with TagsOf");
+}
+
+std::shared_ptr<store::EventStore> TagWatch::MovableReplicaOf(PartitionId partition) const {
+  const store::MovableLog* const movable = store::MovableLog::Of(EngineCore::Of(engine_).raw_log(partition));
+  return movable == nullptr ? nullptr : movable->replica();
 }
 
 std::vector<TagCheck> TagWatch::Checks() const {
@@ -79,14 +96,23 @@ absl::Status TagWatch::CheckSurplus(Pacer& pacer) {
 }
 
 absl::Status TagWatch::RepairSurplus(Pacer& pacer) {
+  std::map<PartitionId, Cleared> cleared;
+  for (PartitionId one; one.value() < engine_.partitions().size(); one = one.Next()) {
+    if (!EngineCore::Of(engine_).backend().IsLocal(one)) continue;
+    const std::shared_ptr<store::EventStore> replica = MovableReplicaOf(one);
+    cleared[one] = {replica, (replica == nullptr ? EngineCore::Of(engine_).raw_log(one) : *replica).DurableWatermark()};
+  }
   for (const TagCheck& tags : Checks()) {
     DAYBOOK_ASSIGN_OR_RETURN(const std::string difference, tags.FindSurplus(pacer));
-    if (!difference.empty()) return Repair(Wrong::kSurplus, difference, pacer.stop());
+    DAYBOOK_RETURN_IF_ERROR(Repair(Wrong::kSurplus, difference, pacer.stop()));
+    if (!difference.empty()) break;  // the repair covers all partitions
   }
+  const absl::MutexLock lock(&cleared_mu_);
+  cleared_ = std::move(cleared);
   return absl::OkStatus();
 }
 
-void TagWatch::RepairAfterLookUps(const std::stop_token& stop) {
+void TagWatch::RepairOnDemand(const std::stop_token& stop) {
   const std::stop_callback wake(stop, [this] {
     registry_.has_surplus_tag = true;
     registry_.has_surplus_tag.notify_all();
@@ -98,10 +124,13 @@ void TagWatch::RepairAfterLookUps(const std::stop_token& stop) {
     {
       const absl::MutexLock other_repair_has_ended(&repair_mu_);
     }
-    Pacer unpaced(stop, absl::InfiniteDuration());  // commands wait
+    Pacer unpaced(stop, absl::InfiniteDuration());  // commands or a sweep wait
+    is_searching_ = true;
     const absl::Status repaired = RepairSurplus(unpaced);
+    is_searching_ = false;
     if (repaired.ok() || stop.stop_requested()) continue;
-    Log(LogLevel::kError, "a surplus tag cannot be removed, so its look-ups fail", {{"error", repaired.ToString()}});
+    Log(LogLevel::kError, "surplus tags cannot be removed, so their look-ups fail, and erasures wait",
+        {{"error", repaired.ToString()}});
     daybook::internal::WaitForStop(stop, kTagRepairRetryDelay);
   }
 }
@@ -110,8 +139,8 @@ absl::Status TagWatch::Repair(Wrong wrong, const std::string& difference, const 
   if (difference.empty()) return absl::OkStatus();
   if (wrong == Wrong::kMissing) registry_.lacks_tags = true;
   const absl::MutexLock lock(&repair_mu_);
-  *is_repairing_ = true;
-  const absl::Cleanup end = [this] { *is_repairing_ = false; };
+  is_repairing_ = true;
+  const absl::Cleanup end = [this] { is_repairing_ = false; };
   note_repair_(difference);
   DAYBOOK_RETURN_IF_ERROR(progress_.Change([&](FoldRecord& record) {
     record.corrected_by[kTagsEntry] = record.begun_by;

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -13,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/engine.h"
+#include "daybook/engine/internal/log_readers.h"
 #include "daybook/engine/internal/upgrade/check_progress.h"
 #include "daybook/engine/internal/upgrade/pacer.h"
 #include "daybook/engine/internal/upgrade/tag_check.h"
@@ -20,9 +22,10 @@
 namespace daybook::app::internal {
 
 // Runs a TagCheck on each replica of this process, and repairs all of them after a difference. While tags are known to
-// be missing, it makes all look-ups fail.
+// be missing, it makes all look-ups fail. A sweep removes only the tags that this program gives an erased event, so it
+// also holds back each erasure until no older tag of its replica is surplus.
 //
-// Thread safety: one thread for RepairAfterLookUps, and one for the other methods. The arguments of the constructor
+// Thread safety: one thread for RepairOnDemand, and one for the other methods. The arguments of the constructor
 // outlive it.
 class TagWatch {
  public:
@@ -35,15 +38,24 @@ class TagWatch {
   absl::Status CheckMissing(Pacer& pacer);
   absl::Status CheckSurplus(Pacer& pacer);
 
-  // Repairs the tags whenever a look-up has met a surplus one, and returns after a stop. Such tags can also arrive
-  // after the check: from a leader of another release, or with a replica that moves here.
-  void RepairAfterLookUps(const std::stop_token& stop);
+  // Repairs the tags whenever a look-up has met a surplus one, or an erasure waits. It returns after a stop. Such tags
+  // can also arrive after the check: from a leader of another release, or with a replica that moves here.
+  void RepairOnDemand(const std::stop_token& stop);
 
  private:
   enum class Wrong : std::uint8_t { kMissing, kSurplus };
 
+  // No tag that leads to an event up to `end` is surplus in this replica.
+  struct Cleared {
+    std::weak_ptr<store::EventStore> replica;  // empty unless the log can move
+    Position end;
+  };
+
   std::vector<TagCheck> Checks() const;
-  absl::Status RepairSurplus(Pacer& pacer);
+  std::shared_ptr<store::EventStore> MovableReplicaOf(PartitionId partition) const;
+  absl::Status RepairSurplus(Pacer& pacer) ABSL_LOCKS_EXCLUDED(cleared_mu_);
+  // A LogReader::Progress, which any thread may call.
+  absl::Status CheckErasure(const ErasingEvent& event) ABSL_LOCKS_EXCLUDED(cleared_mu_);
   // Does nothing if `difference` is empty.
   absl::Status Repair(Wrong wrong, const std::string& difference, const std::stop_token& stop)
       ABSL_LOCKS_EXCLUDED(repair_mu_);
@@ -53,8 +65,11 @@ class TagWatch {
   CheckProgress& progress_;
   const std::function<void(const std::string&)> note_repair_;
   const bool has_tags_;  // some aggregate has a TagsOf
-  const std::shared_ptr<std::atomic<bool>> is_repairing_ = std::make_shared<std::atomic<bool>>(false);
+  std::atomic<bool> is_repairing_ = false;
+  std::atomic<bool> is_searching_ = false;  // RepairOnDemand is at work
   absl::Mutex repair_mu_;
+  absl::Mutex cleared_mu_;
+  std::map<PartitionId, Cleared> cleared_ ABSL_GUARDED_BY(cleared_mu_);
 };
 
 }  // namespace daybook::app::internal

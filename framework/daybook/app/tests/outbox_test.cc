@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -505,7 +506,7 @@ TEST_F(WaitingWorkTest, AProcessManagerThatTheSettingsDisableIsRefusedOnceEachTi
 
 TEST_F(WaitingWorkTest, ADisabledProcessManagerIsRefusedAlsoWithoutReadModels) {
   const auto counting = [](std::optional<process::From> from) {
-    return std::move(RenamedBilling().ProcessIf<Counting, Invoice>([from] { return from; }));
+    return std::move(Billing().ProcessIf<Counting, Invoice>([from] { return from; }));
   };
   for (const process::From from : {process::From::kBeginning, process::From::kNow}) {
     engine_.reset();

@@ -10,19 +10,16 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/runtime/internal/input_progress.h"
 #include "daybook/runtime/internal/leader_work.h"
+#include "daybook/runtime/internal/noted_processes.h"
 
 namespace daybook::cluster::internal {
 namespace {
-
-// Unlike daybook.processes, it lacks the managers that were retired, or removed under an earlier release.
-constexpr char kRequiredProcesses[] = "daybook.processes.required";
 
 using PartitionsByCause = std::map<std::string, std::vector<int>>;
 
@@ -71,18 +68,13 @@ std::string ExplainLackOfLeader(const v1::Share& own, const Shares& all, int par
 
 }  // namespace
 
-absl::StatusOr<std::set<std::string>> RequiredProcesses(store::EventStore& log) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> note, log.FindInputPosition(kRequiredProcesses));
-  return std::set<std::string>(absl::StrSplit(note.value_or(""), ' ', absl::SkipEmpty()));
-}
-
 absl::Status RequireProcessesOf(const v1::Share& instance, runtime::Partition& term) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::set<std::string> before, RequiredProcesses(term.store()));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::set<std::string> before, runtime::RequiredProcesses(term.store()));
   std::set<std::string> required = before;
   required.insert(instance.processes().begin(), instance.processes().end());
   for (const std::string& process : instance.retired()) required.erase(process);
   if (required == before) return absl::OkStatus();
-  bus::internal::StoreInputLater(term, {kRequiredProcesses, absl::StrJoin(required, " ")},
+  bus::internal::StoreInputLater(term, {runtime::kRequiredProcesses, absl::StrJoin(required, " ")},
                                  [](const absl::StatusOr<runtime::CommandOutcome>& stored) {
                                    if (stored.ok()) return;
                                    Log(LogLevel::kInfo, "the next leader records the partition's process managers",

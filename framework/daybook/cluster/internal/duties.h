@@ -23,10 +23,8 @@ using Shares = std::map<std::string, v1::Share>;  // by address
 // Returns whether a replica counts.
 inline bool IsSound(const v1::Share::Partition& held) { return held.is_complete() && !held.is_damaged(); }
 
-// Returns the process managers that a leader of this partition must run.
-absl::StatusOr<std::set<std::string>> RequiredProcesses(store::EventStore& log);
-
-// Adds the instance's managers to them, and removes those that it has retired. It does not wait for the commit.
+// Adds the instance's managers to runtime::RequiredProcesses, and removes those that it has retired. It does not wait
+// for the commit.
 absl::Status RequireProcessesOf(const v1::Share& instance, runtime::Partition& term);
 
 // Returns whether the instance runs this manager, or has retired it.

@@ -11,6 +11,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/cluster/internal/copy_range.h"
+#include "daybook/runtime/internal/noted_processes.h"
 
 namespace daybook::cluster::internal {
 namespace {
@@ -115,7 +116,7 @@ absl::Status Placer::Start(std::string address, std::vector<HostedPartition*> pa
 
 // The plan may come from a replica that lagged.
 absl::Status Placer::PrepareTerm(runtime::Partition& term) const {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::set<std::string> required, RequiredProcesses(term.store()));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::set<std::string> required, runtime::RequiredProcesses(term.store()));
   for (const std::string& process : required) {
     if (Covers(duties_, process)) continue;
     return absl::FailedPreconditionError(
@@ -196,7 +197,7 @@ void Placer::ObserveReplicas() {
     held.clear_required();
     if (replica == nullptr) continue;
     // PrepareTerm reports an error.
-    for (const std::string& process : RequiredProcesses(*replica).value_or(std::set<std::string>()))
+    for (const std::string& process : runtime::RequiredProcesses(*replica).value_or(std::set<std::string>()))
       held.add_required(process);
   }
 }

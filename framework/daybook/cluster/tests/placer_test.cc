@@ -19,6 +19,7 @@
 #include "daybook/cluster/internal/journal_topic.h"
 #include "daybook/cluster/internal/peers.h"
 #include "daybook/runtime/executor.h"
+#include "daybook/runtime/internal/noted_processes.h"
 #include "daybook/runtime/tests/account.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/testing/eventually.h"
@@ -286,7 +287,7 @@ class MismatchTest : public PlacerTest, public ::testing::WithParamInterface<std
   static bool RequiresPayout(Instance& instance) {
     return testing::Eventually([&] {
       return absl::c_all_of(instance.partition().parts(), [](runtime::Partition* part) {
-        return internal::RequiredProcesses(part->store()).value_or(std::set<std::string>()).contains("payout");
+        return runtime::RequiredProcesses(part->store()).value_or(std::set<std::string>()).contains("payout");
       });
     });
   }

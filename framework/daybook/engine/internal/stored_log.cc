@@ -124,7 +124,7 @@ absl::Status StoredLog::CheckProgram(const ServiceParts& parts, const EngineOpti
   if (opened_.events.size() > 1)
     opened_.placement = std::make_shared<PlacementGuard>(parts.aggregates, logs(), accepted, ProgramId());
   store::KeyValue* const lists = options.hooks.log_only ? nullptr : opened_.read_models.get();
-  const UpgradeCheck check = {parts, path, logs(), lists, accepted, opened_.placement.get()};
+  const UpgradeCheck check = {parts, path, logs(), lists, accepted, opened_.placement.get(), kind() != Kind::kLocal};
   DAYBOOK_ASSIGN_OR_RETURN(const Findings findings, check.PlanLogs());
   DAYBOOK_RETURN_IF_ERROR(Enforce(findings));
   if (kind() != Kind::kReplicated) DAYBOOK_RETURN_IF_ERROR(CheckSchemas(parts, options));

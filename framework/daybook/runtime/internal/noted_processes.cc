@@ -55,4 +55,9 @@ void NoteProcesses(const std::vector<std::string>& categories, Partition& partit
   for (Partition* const part : partition.parts()) NoteIn(categories, *part);
 }
 
+absl::StatusOr<std::set<std::string>> RequiredProcesses(store::EventStore& log) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> note, log.FindInputPosition(kRequiredProcesses));
+  return std::set<std::string>(absl::StrSplit(note.value_or(""), ' ', absl::SkipEmpty()));
+}
+
 }  // namespace daybook::runtime

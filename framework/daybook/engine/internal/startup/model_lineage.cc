@@ -9,7 +9,9 @@
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/upgrade/fold_record.h"
 #include "daybook/projection/internal/model_marks.h"
+#include "daybook/runtime/internal/noted_processes.h"
 #include "daybook/store/internal/history.h"
+#include "daybook/store/internal/movable_log.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::app::internal {
@@ -71,6 +73,13 @@ void RecordObsoleteModels(const ServiceParts& parts, store::KeyValue& read_model
   if (!written.ok()) Log(LogLevel::kWarning, "obsolete read models were not recorded", {{"error", written.ToString()}});
 }
 
+bool ProcessHasRunOn(store::EventStore& log, const std::string& process) {
+  const absl::StatusOr<store::StreamHead> start = log.Head(StreamId(process, "~from"));
+  if (start.ok() && start->revision != Revision()) return true;
+  return !store::IsRemote(log) &&
+         std::ranges::contains(runtime::NotedProcesses(log).value_or(std::vector<std::string>()), process);
+}
+
 std::vector<std::string> WarnOfDisabledProcesses(const ServiceParts& parts, store::KeyValue& read_models,
                                                  const std::vector<std::unique_ptr<store::EventStore>>& logs) {
   const auto marks = projection::internal::ReadModelMarks(read_models);
@@ -79,14 +88,8 @@ std::vector<std::string> WarnOfDisabledProcesses(const ServiceParts& parts, stor
   for (const ModelPart& part : parts.models) {
     if (part.process.empty()) continue;
     const auto is_its_list = [&](const auto& mark) { return mark.model == part.name; };
-    const auto has_its_start = [&](const auto& log) {  // a new cluster instance has no to-do list
-      const absl::StatusOr<store::StreamHead> head = log->Head(StreamId(part.process, "~from"));
-      return head.ok() && head->revision != Revision();
-    };
-    if (std::any_of(marks->begin(), marks->end(), is_its_list) ||
-        std::any_of(logs.begin(), logs.end(), has_its_start)) {
-      disabled.insert(part.process);
-    }
+    const auto shows_it = [&](const auto& log) { return ProcessHasRunOn(*log, part.process); };
+    if (std::ranges::any_of(*marks, is_its_list) || std::ranges::any_of(logs, shows_it)) disabled.insert(part.process);
   }
   for (const ModelPart& part : parts.models) {
     if (!part.is_wanted || part.is_wanted()) disabled.erase(part.process);

@@ -24,6 +24,9 @@ absl::Status CheckModelLineage(const ServiceParts& parts, store::KeyValue& read_
 // backup` do not compare them with the log either. It also sets kVersionMark. A failure is logged.
 void RecordObsoleteModels(const ServiceParts& parts, store::KeyValue& read_models, const DataDirectory& opened);
 
+// Returns whether the log shows that the process manager has run on it.
+bool ProcessHasRunOn(store::EventStore& log, const std::string& process);
+
 // Warns of each process manager that the settings disable although it has run on these logs, and returns their names.
 std::vector<std::string> WarnOfDisabledProcesses(const ServiceParts& parts, store::KeyValue& read_models,
                                                  const std::vector<std::unique_ptr<store::EventStore>>& logs);

@@ -16,7 +16,7 @@ namespace daybook::app::internal {
 absl::StatusOr<Findings> UpgradeCheck::PlanLogs() const {
   Findings findings = placement == nullptr ? Findings() : placement->Check();
   if (read_models == nullptr) return findings;
-  DAYBOOK_ASSIGN_OR_RETURN(const Findings waiting, PlanWaitingWork(parts, data_dir, logs, *read_models, accepted));
+  DAYBOOK_ASSIGN_OR_RETURN(const Findings waiting, PlanWaitingWork(*this));
   findings.insert(findings.end(), waiting.begin(), waiting.end());
   return findings;
 }

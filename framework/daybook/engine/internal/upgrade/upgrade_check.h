@@ -26,6 +26,7 @@ struct UpgradeCheck {
   store::KeyValue* read_models = nullptr;  // null if the program runs no processes on these logs
   std::vector<std::string> accepted;       // --accept_schema_changes
   PlacementGuard* placement = nullptr;     // null with one partition, and if the streams are about to be moved
+  bool has_peers = false;                  // the logs belong to a running cluster
 };
 
 // The value of --accept_schema_changes for data that cannot be compared.

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
@@ -18,6 +19,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/schema_compatibility.h"
+#include "daybook/engine/internal/startup/model_lineage.h"
 #include "daybook/engine/internal/upgrade/crossing_work.h"
 #include "daybook/engine/internal/upgrade/stored_work.h"
 #include "daybook/engine/internal/upgrade/upgrade_check.h"
@@ -107,15 +109,24 @@ std::vector<const ModelPart*> RunningTodoLists(const ServiceParts& parts) {
   return lists;
 }
 
-// Returns the stored lists of the processes that the settings disable.
-std::vector<const ModelPart*> DisabledTodoLists(const ServiceParts& parts, const store::KeyValue& tables) {
+using ShowsProcess = absl::FunctionRef<bool(store::EventStore& log, const std::string& process)>;
+
+// Returns the stored lists of the processes that the settings disable. A process without any gets one of its missing
+// lists, if a log on this instance shows it.
+std::vector<const ModelPart*> DisabledTodoLists(const ServiceParts& parts, const store::KeyValue& tables,
+                                                const std::vector<store::EventStore*>& logs, ShowsProcess shows) {
   const std::vector<const ModelPart*> running = RunningTodoLists(parts);
   const std::vector<std::string> stored = tables.TableNames();
   std::vector<const ModelPart*> lists;
+  std::vector<const ModelPart*> missing;
   for (const ModelPart& model : parts.models) {
-    const bool is_disabled =
-        !model.process.empty() && !std::ranges::contains(running, model.process, &ModelPart::process);
-    if (is_disabled && std::ranges::contains(stored, model.name)) lists.push_back(&model);
+    if (model.process.empty() || std::ranges::contains(running, model.process, &ModelPart::process)) continue;
+    (std::ranges::contains(stored, model.name) ? lists : missing).push_back(&model);
+  }
+  for (const ModelPart* const list : missing) {
+    const auto shows_it = [&](store::EventStore* log) { return !store::IsRemote(*log) && shows(*log, list->process); };
+    if (!std::ranges::contains(lists, list->process, &ModelPart::process) && std::ranges::any_of(logs, shows_it))
+      lists.push_back(list);
   }
   return lists;
 }
@@ -329,14 +340,33 @@ absl::Status RecordRemovedList(const StoredWork& work) {
   return WriteWorkRow(work.tables, work.list, kWorkLeftKey, absl::StrCat(busy.size()));
 }
 
-absl::Status CheckDisabledList(const ModelPart& list, store::KeyValue& tables, UndeliverableWork& found) {
+absl::StatusOr<bool> IsKnownAsDisabled(const ModelPart& list, store::KeyValue& tables) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> known, ReadWorkRow(tables, list.name, kWorkDisabledKey));
   DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> removed, ReadWorkRow(tables, list.name, kWorkLeftKey));
-  if (known || removed) return absl::OkStatus();
-  found.Refuse(list.process, absl::StrCat("the settings disable the process manager ", list.process,
-                                          ", which has run on this data, so its work and all new events would wait. "
-                                          "Restore the settings that enable it"));
-  return absl::OkStatus();
+  return known || removed;
+}
+
+void CheckDisabledLists(const UpgradeCheck& check, UndeliverableWork& found) {
+  store::KeyValue& tables = *check.read_models;
+  const std::vector<std::string> stored = tables.TableNames();
+  const auto is_stored = [&](const ModelPart& model) { return std::ranges::contains(stored, model.name); };
+  const auto is_needed = [&](store::EventStore& log, const std::string& process) {
+    if (!check.has_peers) return ProcessHasRunOn(log, process);
+    // An instance with other read models has not disabled it, but restarts during the rollout that enables it.
+    return std::ranges::none_of(check.parts.models, is_stored) &&
+           runtime::RequiredProcesses(log).value_or(std::set<std::string>()).contains(process);
+  };
+  for (const ModelPart* const list : DisabledTodoLists(check.parts, tables, check.logs, is_needed)) {
+    if (is_stored(*list)) {
+      if (!HasReadableRecord(tables, list->name, found)) continue;
+      const absl::StatusOr<bool> is_known = IsKnownAsDisabled(*list, tables);
+      found.NoteChecked(list->name, is_known.status());
+      if (is_known.value_or(true)) continue;
+    }
+    found.Refuse(list->process, absl::StrCat("the settings disable the process manager ", list->process,
+                                             ", which has run on this data, so its work and all new events would wait. "
+                                             "Restore the settings that enable it"));
+  }
 }
 
 absl::Status RecordDisabledList(const ModelPart& list, store::KeyValue& tables) {
@@ -398,26 +428,23 @@ void AddKeptWorkNotes(const ServiceParts& parts, Engine& engine, Host& host) {
 
 }  // namespace
 
-absl::StatusOr<Findings> PlanWaitingWork(const ServiceParts& parts, const std::string& data_dir,
-                                         const std::vector<store::EventStore*>& logs, store::KeyValue& read_models,
-                                         const std::vector<std::string>& accepted) {
-  UndeliverableWork found(accepted);
+absl::StatusOr<Findings> PlanWaitingWork(const UpgradeCheck& check) {
+  const ServiceParts& parts = check.parts;
+  store::KeyValue& read_models = *check.read_models;
+  UndeliverableWork found(check.accepted);
   const std::vector<std::string> tables = read_models.TableNames();
   for (const ModelPart* const list : RunningTodoLists(parts)) {
     if (std::ranges::count(tables, list->name) == 0 || !HasReadableRecord(read_models, list->name, found)) continue;
-    const StoredWork work = {logs, read_models, list->name, list->process, InstanceKindOf(parts, *list)};
-    found.NoteChecked(list->name, CheckRunningList(work, AcceptedCommandsOf(parts, *list), data_dir, found));
+    const StoredWork work = {check.logs, read_models, list->name, list->process, InstanceKindOf(parts, *list)};
+    found.NoteChecked(list->name, CheckRunningList(work, AcceptedCommandsOf(parts, *list), check.data_dir, found));
     if (const ProcessReach* const held = HeldProcessOf(parts, *list))
-      found.NoteChecked(list->name, CheckNewlyHeld(parts, *held, work, accepted, found));
+      found.NoteChecked(list->name, CheckNewlyHeld(parts, *held, work, check.accepted, found));
   }
   for (const auto& [list, category] : RemovedTodoLists(parts, read_models)) {
     if (HasReadableRecord(read_models, list, found))
-      found.NoteChecked(list, CheckRemovedList({logs, read_models, list, category}, found));
+      found.NoteChecked(list, CheckRemovedList({check.logs, read_models, list, category}, found));
   }
-  for (const ModelPart* const list : DisabledTodoLists(parts, read_models)) {
-    if (HasReadableRecord(read_models, list->name, found))
-      found.NoteChecked(list->name, CheckDisabledList(*list, read_models, found));
-  }
+  CheckDisabledLists(check, found);
   return found.Judge();
 }
 
@@ -429,7 +456,7 @@ void RecordWaitingWork(const ServiceParts& parts, const std::vector<store::Event
   for (const auto& [list, category] : RemovedTodoLists(parts, read_models)) {
     WarnIfWorkUnrecorded(list, RecordRemovedList({logs, read_models, list, category}));
   }
-  for (const ModelPart* const list : DisabledTodoLists(parts, read_models)) {
+  for (const ModelPart* const list : DisabledTodoLists(parts, read_models, logs, ProcessHasRunOn)) {
     WarnIfWorkUnrecorded(list->name, RecordDisabledList(*list, read_models));
   }
 }

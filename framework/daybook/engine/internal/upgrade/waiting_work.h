@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/app/internal/finding.h"
 #include "daybook/app/internal/service_parts.h"
+#include "daybook/engine/internal/upgrade/upgrade_check.h"
 #include "daybook/store/event_store.h"
 #include "daybook/store/key_value.h"
 
@@ -28,10 +29,8 @@ class Host;
 //   4. The first program that holds a saga or outbox to its owner also checks it with PlanCrossingWork.
 namespace daybook::app::internal {
 
-// Writes nothing. Call it before the program's schemas are recorded in `data_dir`.
-absl::StatusOr<Findings> PlanWaitingWork(const ServiceParts& parts, const std::string& data_dir,
-                                         const std::vector<store::EventStore*>& logs, store::KeyValue& read_models,
-                                         const std::vector<std::string>& accepted);
+// Writes nothing. Call it before the program's schemas are recorded. Precondition: the check has read models.
+absl::StatusOr<Findings> PlanWaitingWork(const UpgradeCheck& check);
 
 // Records the program, once nothing has refused the start.
 void RecordWaitingWork(const ServiceParts& parts, const std::vector<store::EventStore*>& logs,

@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/engine/internal/erased_event.h"
 #include "daybook/erasure/internal/sweep/rewrite.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/v1/options.pb.h"
@@ -20,9 +21,9 @@ namespace daybook::erasure::internal {
 namespace {
 
 // Adds them in lower case.
-void AddPersonalTexts(const Message& root, std::set<std::string>& texts) {
+void AddPersonalTexts(const google::protobuf::Message& root, std::set<std::string>& texts) {
   using google::protobuf::FieldDescriptor;
-  for (std::vector<std::pair<const Message*, bool>> pending = {{&root, false}}; !pending.empty();) {
+  for (std::vector<std::pair<const google::protobuf::Message*, bool>> pending = {{&root, false}}; !pending.empty();) {
     const auto [message, is_inside_personal] = pending.back();
     pending.pop_back();
     const google::protobuf::Reflection& access = *message->GetReflection();
@@ -60,7 +61,7 @@ bool Carries(const v1::SentCall& call, const std::set<std::string>& erased) {
   const auto* const type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(call.type());
   if (type == nullptr) return false;
   auto* const factory = google::protobuf::MessageFactory::generated_factory();
-  const std::unique_ptr<Message> request(factory->GetPrototype(type)->New());
+  const std::unique_ptr<google::protobuf::Message> request(factory->GetPrototype(type)->New());
   std::set<std::string> texts;
   if (request->ParseFromString(call.payload())) AddPersonalTexts(*request, texts);
   return std::ranges::any_of(texts, [&](const std::string& text) {
@@ -75,9 +76,9 @@ absl::StatusOr<std::set<std::string>> ErasedTexts(store::EventStore& log, const 
   std::set<std::string> texts;
   const auto add = [&](const store::EventView& event) {
     const auto decode = [&] {
-      const auto parts = Decode(*rules.AggregateOf(event.stream), event.type, event.data);
+      const auto parts = app::internal::DecodeParts(*rules.AggregateOf(event.stream), event.type, event.data);
       if (!parts.ok()) return;
-      for (const std::unique_ptr<Message>& part : *parts) AddPersonalTexts(*part, texts);
+      for (const std::unique_ptr<google::protobuf::Message>& part : *parts) AddPersonalTexts(*part, texts);
     };
     return runtime::internal::GuardUserCode("an upcaster", decode);
   };

@@ -24,7 +24,7 @@
 namespace daybook::erasure::internal {
 namespace {
 
-bool HasPersonalValues(const Message* type, const std::string& bytes) {
+bool HasPersonalValues(const google::protobuf::Message* type, const std::string& bytes) {
   return type != nullptr && codec::internal::HasPersonalValues(std::string(type->GetTypeName()), bytes);
 }
 

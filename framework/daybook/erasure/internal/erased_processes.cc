@@ -131,7 +131,7 @@ void ErasedProcesses::SendErasure(const Task& task) {
   Send(task.instance, process::internal::AsSagaCommand(erasure));
 }
 
-void ErasedProcesses::Send(const StreamId& instance, const Message& message) {
+void ErasedProcesses::Send(const StreamId& instance, const google::protobuf::Message& message) {
   const absl::StatusOr<PartitionId> partition = engine_.partition().PartitionOf(instance);
   if (!partition.ok() || engine_.partitions()[partition->value()]->term() == 0) return;
   bus::BusCommand command;

@@ -72,7 +72,7 @@ class ErasedProcesses {
   absl::StatusOr<bool> FailErasedCalls(Task& task, Revision boundary) ABSL_LOCKS_EXCLUDED(mu_);
   void SendErasure(const Task& task);
   // In a cluster, only the leader of the instance's partition sends the command.
-  void Send(const StreamId& instance, const Message& message);
+  void Send(const StreamId& instance, const google::protobuf::Message& message);
 
   app::Engine& engine_;
   const Rules& rules_;

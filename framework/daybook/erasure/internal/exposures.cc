@@ -6,6 +6,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/internal/envelope.h"
+#include "daybook/engine/internal/erased_event.h"
 #include "daybook/erasure/internal/sweep/rewrite.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 
@@ -60,11 +61,11 @@ absl::Status ExposureFinder::AddEvent(const store::EventView& event, PartitionId
 
 absl::Status ExposureFinder::RouteEvent(const AggregatePart& aggregate, const store::EventView& event,
                                         PartitionId partition, Exposures& exposures) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto parts, Decode(aggregate, event.type, event.data));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto parts, app::internal::DecodeParts(aggregate, event.type, event.data));
   DAYBOOK_ASSIGN_OR_RETURN(const EventMetadata metadata, codec::DecodeEnvelope(event.envelope));
   const process::internal::InputOrigin origin = {
       StreamId::Parse(event.stream).value_or(StreamId()), event.revision, {partition, event.position}, metadata};
-  for (const std::unique_ptr<Message>& part : parts) {
+  for (const std::unique_ptr<google::protobuf::Message>& part : parts) {
     const auto inputs = inputs_.find(std::string(part->GetTypeName()));
     if (inputs == inputs_.end()) continue;
     for (const Input& input : inputs->second) {

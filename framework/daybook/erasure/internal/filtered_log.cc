@@ -8,24 +8,25 @@
 
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/engine/internal/erased_event.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/v1/process.pb.h"
 
 namespace daybook::erasure::internal {
 
-absl::StatusOr<EventReplacement> AsRewritten(const Rules& rules, const store::EventView& event) {
+absl::StatusOr<store::internal::EventReplacement> AsRewritten(const Rules& rules, const store::EventView& event) {
   if (event.type == codec::TypeName<v1::ProcessAdvanced>()) {
     v1::ProcessAdvanced step;
     DAYBOOK_RETURN_IF_ERROR(codec::ParseStrictly(event.data, step));
     process::internal::ClearValues(step);
-    return EventReplacement{std::string(event.type), codec::SerializeDeterministically(step)};
+    return store::internal::EventReplacement{std::string(event.type), codec::SerializeDeterministically(step)};
   }
   const AggregatePart* const aggregate = rules.AggregateOf(event.stream);
   if (aggregate == nullptr) return absl::NotFoundError("the service has no such aggregate");
-  absl::StatusOr<EventReplacement> rewritten;
-  DAYBOOK_RETURN_IF_ERROR(
-      runtime::internal::GuardUserCode("an upcaster", [&] { rewritten = WithoutPersonalData(*aggregate, event); }));
+  absl::StatusOr<store::internal::EventReplacement> rewritten;
+  DAYBOOK_RETURN_IF_ERROR(runtime::internal::GuardUserCode(
+      "an upcaster", [&] { rewritten = app::internal::WithoutPersonalData(*aggregate, event); }));
   return rewritten;
 }
 
@@ -49,7 +50,7 @@ class FilteredCursor final : public store::EventCursor {
     }
     if (event_.revision >= *cutoff) return true;
     // The report of the erasure names the cause of an error.
-    rewritten_ = AsRewritten(rules_, event_).value_or(EventReplacement{std::string(event_.type), ""});
+    rewritten_ = AsRewritten(rules_, event_).value_or(store::internal::EventReplacement{std::string(event_.type), ""});
     event_.type = rewritten_.type;
     event_.data = rewritten_.data;
     return true;
@@ -61,7 +62,7 @@ class FilteredCursor final : public store::EventCursor {
   const std::unique_ptr<store::EventCursor> stored_;
   const Rules& rules_;
   absl::StatusOr<Cutoffs> cutoffs_;  // made after stored_, so they cover all of its events
-  EventReplacement rewritten_;
+  store::internal::EventReplacement rewritten_;
   store::EventView event_;
 };
 

@@ -20,7 +20,7 @@ enum class ReadOf : bool { kStream, kLog };
 using NewCutoffs = std::function<absl::StatusOr<Cutoffs>(ReadOf)>;
 
 // Returns an event without the values that an erasure of its stream removes.
-absl::StatusOr<EventReplacement> AsRewritten(const Rules& rules, const store::EventView& event);
+absl::StatusOr<store::internal::EventReplacement> AsRewritten(const Rules& rules, const store::EventView& event);
 
 // Returns a view of `log` whose cursors show events before their cutoffs as a sweep would rewrite them, and which has
 // no snapshots of them. An event that a sweep cannot rewrite is empty. The log and the rules outlive the view.

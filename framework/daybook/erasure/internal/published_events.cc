@@ -15,6 +15,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/engine/internal/engine_core.h"
+#include "daybook/engine/internal/erased_event.h"
 #include "daybook/erasure/internal/rules.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
@@ -88,8 +89,9 @@ class PublishedEvents final : public bus::internal::EventFilter {
   // The filtered log empties an event that it cannot rewrite. On a topic, its other fields would be lost for good.
   absl::Status CheckRewritable(const store::EventView& event) const {
     absl::Status result;
-    const absl::Status thrown = runtime::internal::GuardUserCode(
-        "an upcaster", [&] { result = WithoutPersonalData(*rules_.AggregateOf(event.stream), event).status(); });
+    const absl::Status thrown = runtime::internal::GuardUserCode("an upcaster", [&] {
+      result = app::internal::WithoutPersonalData(*rules_.AggregateOf(event.stream), event).status();
+    });
     result.Update(thrown);
     return Annotate(result, absl::StrCat(ToAbsl(event.stream), " cannot be published without its erased values"));
   }
@@ -104,7 +106,7 @@ class PublishedEvents final : public bus::internal::EventFilter {
   StringMap<Position> ends_;  // by stream: its events are filtered up to here
   Position noted_end_;        // the highest of ends_
   Position inherited_end_;    // that of an earlier publisher, whose streams are unknown, so all are filtered
-  std::deque<EventReplacement> replacements_;
+  std::deque<store::internal::EventReplacement> replacements_;
 };
 
 }  // namespace

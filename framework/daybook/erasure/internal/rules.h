@@ -2,12 +2,10 @@
 #define DAYBOOK_ERASURE_INTERNAL_RULES_H_
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/status/statusor.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/event_store.h"
@@ -16,8 +14,6 @@
 namespace daybook::erasure::internal {
 
 using app::internal::AggregatePart;
-using google::protobuf::Message;
-using store::internal::EventReplacement;
 
 // Knows which stored events erase, and which fields they erase. Thread safety: const.
 class Rules {
@@ -50,15 +46,6 @@ class Rules {
 };
 
 inline bool IsSaga(const AggregatePart& process) { return process.fold.saga_data != nullptr; }
-
-// Returns the events that a stored event is read as today.
-absl::StatusOr<std::vector<std::unique_ptr<Message>>> Decode(const AggregatePart& aggregate, std::string_view type,
-                                                             std::string_view data);
-
-// Returns a stored event without its personal fields. An event of an old type is upcast first, because the upcaster
-// may drop personal fields that were never marked. A type that is split stays one event, and needs its own marks:
-// kFailedPrecondition if its parts would still have personal values.
-absl::StatusOr<EventReplacement> WithoutPersonalData(const AggregatePart& aggregate, const store::EventView& event);
 
 }  // namespace daybook::erasure::internal
 

@@ -79,9 +79,9 @@ class ModelFeeds::Feed final : public store::Subscription {
   void Filter(store::EventView& event) {
     const auto cutoff = cutoffs_.find(event.stream);
     if (cutoff == cutoffs_.end() || event.revision >= cutoff->second) return;
-    absl::StatusOr<EventReplacement> rewritten = AsRewritten(feeds_.rules_, event);
+    absl::StatusOr<store::internal::EventReplacement> rewritten = AsRewritten(feeds_.rules_, event);
     if (!rewritten.ok()) return;  // no sweep can rewrite it either
-    const EventReplacement& kept = rewritten_.emplace_back(*std::move(rewritten));
+    const store::internal::EventReplacement& kept = rewritten_.emplace_back(*std::move(rewritten));
     event.type = kept.type;
     event.data = kept.data;
   }
@@ -93,8 +93,8 @@ class ModelFeeds::Feed final : public store::Subscription {
   std::stop_source stop_;
   std::optional<Position> target_;  // becomes origin_
   std::optional<Position> origin_;
-  StringMap<Revision> cutoffs_;             // by stream: the first revision that keeps its values
-  std::deque<EventReplacement> rewritten_;  // for the views of the last batch
+  StringMap<Revision> cutoffs_;                              // by stream: the first revision that keeps its values
+  std::deque<store::internal::EventReplacement> rewritten_;  // for the views of the last batch
 };
 
 absl::Status ModelFeeds::Open(const std::vector<std::string>& models,

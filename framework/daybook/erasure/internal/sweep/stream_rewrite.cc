@@ -10,6 +10,7 @@
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/engine/internal/erased_event.h"
 #include "daybook/erasure/internal/sweep/rewrite.h"
 #include "daybook/store/internal/movable_log.h"
 
@@ -29,12 +30,12 @@ struct FoldedStream {
   }
 
   const AggregatePart& aggregate;
-  std::unique_ptr<Message> state;
+  std::unique_ptr<google::protobuf::Message> state;
   store::TagPositions tags;
 };
 
 // Names the fields, but not their values.
-absl::Status CheckSameState(const Message& original, const Message& erased) {
+absl::Status CheckSameState(const google::protobuf::Message& original, const google::protobuf::Message& erased) {
   if (codec::SerializeDeterministically(original) == codec::SerializeDeterministically(erased)) return absl::OkStatus();
   if (daybook::internal::SeededBug("sweep_ignores_state")) return absl::OkStatus();
   std::vector<std::string> names;
@@ -74,7 +75,8 @@ absl::StatusOr<Rewrite> PlanStream(store::EventStore& log, const AggregatePart& 
   DAYBOOK_RETURN_IF_ERROR(VisitStream(log, stream, erasing, [&](const store::EventView& event) -> absl::Status {
     DAYBOOK_RETURN_IF_ERROR(original.Add(event.type, event.data, event.position));
     if (event.revision == erasing) return erased.Add(event.type, event.data, event.position);
-    DAYBOOK_ASSIGN_OR_RETURN(EventReplacement replacement, WithoutPersonalData(aggregate, event));
+    DAYBOOK_ASSIGN_OR_RETURN(store::internal::EventReplacement replacement,
+                             app::internal::WithoutPersonalData(aggregate, event));
     DAYBOOK_RETURN_IF_ERROR(
         Annotate(erased.Add(replacement.type, replacement.data, event.position), "without its personal fields"));
     if (replacement.type == event.type && replacement.data == event.data) return absl::OkStatus();

@@ -112,7 +112,8 @@ absl::Status PlanModel(const DatabaseOptions& options, const std::string& name, 
   DAYBOOK_ASSIGN_OR_RETURN(const auto schema, internal::Schema::Read(database, name));
   if (!schema.has_model()) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(const auto record, internal::FoldRecord::Read(database, schema));
-  DAYBOOK_ASSIGN_OR_RETURN(const auto difference, record.Compare(database, tables));
+  DAYBOOK_ASSIGN_OR_RETURN(auto difference, record.Compare(database, tables));
+  if (!difference) difference = record.FindUncomparable(schema, definition);
   const std::string subject = "the read model " + definition.name + " in PostgreSQL";
   if (difference) {
     out.push_back({Finding::Action::kRebuild, subject + ": " + difference->why});

@@ -23,6 +23,7 @@ CALLERS = {
     "erasure/*": "it hides and removes the values",
     "postgres/internal/model.cc": "it reads no events",
     "postgres/internal/partition_sync.cc": "the sweep waits for read models",
+    "postgres/internal/statement_check.cc": "it only compares hashes",
     "postgres/internal/translator.cc": "the sweep waits for read models",
     "postgres/internal/writer.cc": "the sweep waits for read models",
     "subscriptions/internal/cursor.*": "it only compares positions and histories",

@@ -1,4 +1,6 @@
-"""Today's framework continues the read models that earlier releases kept in PostgreSQL, without rebuilding them.
+"""Today's framework continues the read models that earlier releases kept in PostgreSQL.
+
+It keeps the tables of states, and rebuilds those whose statements have no hashes.
 
 Run by ctest; by hand: kept_postgres_test.py WALLETS   exits with 77 if there is no PostgreSQL
 """
@@ -17,14 +19,13 @@ ENTRIES = ["a|10", "a|1", "b|10", "c|10", "c|100", "d|10", "p1|-5", "p2|5"]
 
 class PostgresTest(kept.KeptTest):
     def test_release_4(self):
-        self.assert_continues_with("0.4.0/postgres", {"cents": 140, "deposits": 5}, parked=2)
+        self.assert_continues_with("0.4.0/postgres")
 
     def test_release_5(self):
-        # It parked only the refused part of the payment.
-        self.assert_continues_with("0.5.0/postgres", {"cents": 145, "deposits": 6}, parked=1)
+        self.assert_continues_with("0.5.0/postgres")
 
-    def assert_continues_with(self, name, total, parked):
-        """Rows, checkpoints, parked events and the served version are kept."""
+    def assert_continues_with(self, name):
+        """Rows, tokens and the served version are kept. The rebuild applies the parked events, as kSchema allows."""
         folder = self.unpack(f"{name}/data.tar.xz")
         server = self.enterContext(running_postgres(folder))
         server.sql((kept.HERE / "kept" / name / "models.sql").read_text("utf-8"))
@@ -32,13 +33,12 @@ class PostgresTest(kept.KeptTest):
         service = self.enterContext(Wallets(WALLETS, folder / "data", "--partitions=2", "--release=2",
                                             f"--postgres_url={server.url()}")).wait_caught_up()
         self.assert_answers(service, kept.lines_of(f"{name}/answers.ndjson.gz"), at_least=4)
-        self.assertEqual(service.get("/total", kept.facts_of(name)["token"]), total | {"schema": "wallets_totals_v2"})
-
-        server.sql("ALTER TABLE wallets_totals_v2.entry DROP CONSTRAINT positive")
-        self.assertEqual(service.admin("POST", "/models/totals.v2/parked:retry?all").get("applied"), parked)
+        self.assertEqual(service.get("/total", kept.facts_of(name)["token"]),
+                         {"cents": 140, "deposits": 7, "schema": "wallets_totals_v2"})
         before = service.get("/wallet?id=a")
         self.assertEqual(service.get("/wallet?id=a", service.deposit("a", 1)), before | {"cents": 11, "version": 3})
         self.assertEqual(service.wait_caught_up().stop(), 0)
+        self.assertEqual(service.rebuilds(), 2)
         for schema in ("wallets_totals_v1", "wallets_totals_v2"):
             self.assertEqual(server.sql(f"SELECT id, cents FROM {schema}.entry ORDER BY id, revision").split(), ENTRIES,
                              data_fault("events are lost or repeated"))

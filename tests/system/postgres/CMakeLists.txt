@@ -6,12 +6,16 @@ target_link_libraries(wallets PRIVATE wallets_proto daybook::erasure daybook::po
 
 add_test(NAME postgres.models
          COMMAND ${daybook_python} tests.system.postgres.models_test $<TARGET_FILE:wallets>)
+add_test(NAME postgres.statements
+         COMMAND ${daybook_python} tests.system.postgres.statements_test $<TARGET_FILE:wallets>)
 add_test(NAME postgres.readers
          COMMAND ${daybook_python} tests.system.postgres.readers_test $<TARGET_FILE:wallets>)
 add_test(NAME postgres.access
          COMMAND ${daybook_python} tests.system.postgres.access_test $<TARGET_FILE:wallets>)
 add_test(NAME postgres.leaders
          COMMAND ${daybook_python} tests.system.postgres.leaders_test $<TARGET_FILE:wallets>)
-set_tests_properties(postgres.access postgres.models postgres.readers PROPERTIES TIMEOUT 600 LABELS system)
+set_tests_properties(postgres.access postgres.models postgres.readers postgres.statements
+                     PROPERTIES TIMEOUT 600 LABELS system)
 set_tests_properties(postgres.leaders PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
-set_tests_properties(postgres.access postgres.models postgres.readers postgres.leaders PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(postgres.access postgres.models postgres.readers postgres.statements postgres.leaders
+                     PROPERTIES SKIP_RETURN_CODE 77)

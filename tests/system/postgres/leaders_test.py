@@ -1,4 +1,4 @@
-"""Leaders lose a read model in PostgreSQL, or their link to the server, or change their fold.
+"""Leaders lose a read model in PostgreSQL, or their link to the server, or change their fold or statements.
 
 Usage: leaders_test.py WALLETS
 """
@@ -80,13 +80,13 @@ def check_handover(start, server, machine):
     assert cut_off.wait_caught_up().total() == 2 * WALLETS + 1
 
 
-def check_rollout(start, server):
+def check_rollout(start, server, name, cause, *changes):
     def cents():
-        return server.sql("SELECT cents, count(*) FROM wallets_balances_v1.wallet GROUP BY 1", "rollout").strip()
+        return server.sql("SELECT cents, count(*) FROM wallets_balances_v1.wallet GROUP BY 1", name).strip()
 
-    old = start("old").wait_caught_up()
-    new = start("new", "--doubles", "--raised")
-    new.wait_model("balances.v1", "waiting", "fold version")
+    old = start(f"old-{name}").wait_caught_up()
+    new = start(f"new-{name}", *changes)
+    new.wait_model("balances.v1", "waiting", cause)
     wait_for(lambda: new.metric_values("cluster_owned_partitions") == [3], "both lead")
     for wallet in range(WALLETS):
         new.deposit(wallet, 1, wait=0)
@@ -96,8 +96,8 @@ def check_rollout(start, server):
     assert (new.first_served(0), cents()) == (2, f"2|{WALLETS}")
     assert (old.rebuilds(), new.rebuilds()) == (0, 1)
 
-    old = start("old")
-    old.wait_model("balances.v1", "waiting", "fold version")
+    old = start(f"old-{name}")
+    old.wait_model("balances.v1", "waiting", cause)
     assert (old.cents(0), new.cents(0)) == ("CATCHING_UP", 2)
     assert new.stop() == 0
     assert (old.first_served(0), cents()) == (1, f"1|{WALLETS}")
@@ -126,10 +126,12 @@ def main():
         flags += ["--cluster=handover.journal", f"--postgres_url={server.url('handover')}"]
         with contextlib.closing(Machine(folder / "machine")) as machine, contextlib.ExitStack() as instances:
             check_handover(start, server, machine)
-        server.ensure_database("rollout")
-        flags += ["--cluster=rollout.journal", f"--postgres_url={server.url('rollout')}"]
-        with contextlib.ExitStack() as instances:
-            check_rollout(start, server)
+        # Without the statement, an instance writes no hashes, like one of release 0.5.0.
+        for name, *more in (("fold", "fold version", "--doubles", "--raised"), ("hashes", "statements", "--statement")):
+            server.ensure_database(name)
+            flags += [f"--cluster={name}.journal", f"--postgres_url={server.url(name)}"]
+            with contextlib.ExitStack() as instances:
+                check_rollout(start, server, name, *more)
 
 
 if __name__ == "__main__":

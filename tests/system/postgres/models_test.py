@@ -104,7 +104,7 @@ class TablesTest(Case):
         self.assertNotRegex(self.sql("TABLE wallet"), f"Marker|{b'Marker'.hex()}")
 
 
-class UpgradeTest(Case):
+class UpgradeCase(Case):
     def setUp(self):
         super().setUp()
         service = self.start("--partitions=2")
@@ -118,6 +118,16 @@ class UpgradeTest(Case):
         service.stop()
         self.assertEqual(service.rebuilds(), rebuilds)
 
+    def use_another_build(self):
+        notes = subprocess.check_output(["readelf", "-n", self.binary], text=True)
+        build = bytes.fromhex(notes.split("Build ID: ")[1].split()[0])
+        other = self.folder / "wallets"
+        other.write_bytes(pathlib.Path(self.binary).read_bytes().replace(build, os.urandom(len(build))))
+        other.chmod(0o755)
+        self.binary = other
+
+
+class UpgradeTest(UpgradeCase):
     def test_another_fold_version_rebuilds_once_and_keeps_views(self):
         self.sql("CREATE VIEW public.report AS SELECT cents FROM wallet")
         self.assert_release(10, 1, *NEW_FOLD)
@@ -163,14 +173,6 @@ class UpgradeTest(Case):
         self.start("--partitions=2", *NEW_FOLD, data="other").wait_model("balances.v1", "error", "ends before it")
         self.assertEqual(self.sql("SELECT cents FROM wallet"), "5", data_fault("the last copy was deleted"))
 
-    def use_another_build(self):
-        notes = subprocess.check_output(["readelf", "-n", self.binary], text=True)
-        build = bytes.fromhex(notes.split("Build ID: ")[1].split()[0])
-        other = self.folder / "wallets"
-        other.write_bytes(pathlib.Path(self.binary).read_bytes().replace(build, os.urandom(len(build))))
-        other.chmod(0o755)
-        self.binary = other
-
     def test_a_restore_does_not_undo_the_rebuild_for_a_forgotten_fold_version(self):
         dump = subprocess.check_output([BINARIES / "pg_dump", "-c", "--if-exists", self.server.url("test")], text=True)
         self.use_another_build()
@@ -192,60 +194,6 @@ class UpgradeTest(Case):
         (self.folder / "data/folds").unlink()  # as on an instance that has joined after the correction
         self.server.sql(restore)
         wait_for(lambda: service.cents("a") == 10, "another sample finds the difference")
-
-    def assert_compared(self, *flags):
-        """Runs a new build, which compares all statements and finds no difference."""
-        self.use_another_build()
-        self.sql("DELETE FROM wallets_totals_v1.daybook_folds WHERE name LIKE 'compared %'")
-        service = self.start("--partitions=2", *flags)
-        rest = ("SELECT (SELECT sum(split_part(mark, ':', 1)::bigint) FROM wallets_totals_v1.daybook_checkpoints) - "
-                "sum(value::bigint) FROM wallets_totals_v1.daybook_folds WHERE name LIKE 'compared %'")
-        wait_for(lambda: service.rebuilds() or self.sql(rest) == "0", "all events are compared")
-        service.stop()
-        self.assertEqual(service.rebuilds(), 0)
-
-    def assert_rebuilt_for(self, total, *flags):
-        service = self.start("--partitions=2", *flags)
-        self.wait_total(service, total)
-        service.stop()
-        self.assertEqual(service.rebuilds(), 1)
-
-    def test_other_statements_rebuild_once(self):
-        service = self.start("--partitions=2")
-        for wallet, cents in (("a-long", 0), ("a", 777), ("a-long", 0)):  # no sample has the event in the middle
-            service.deposit(wallet, cents)
-        service.stop()
-        self.use_another_build()
-        self.assert_rebuilt_for(5 + 2 * 777, "--bonus")
-        self.assert_release(5 + 777, 0, "--bonus")
-        self.assert_compared("--bonus")
-
-    def test_a_rollback_finds_the_statements_that_the_other_build_has_added(self):
-        self.assert_release(5, 0)
-        self.use_another_build()
-        service = self.start("--partitions=2", "--bonus")
-        service.deposit("a", 777)
-        service.stop()
-        self.binary = Case.binary
-        self.assert_rebuilt_for(5 + 777)
-
-    def test_events_without_hashes_are_adopted_so_that_a_later_change_is_found(self):
-        service = self.start("--partitions=2")
-        service.deposit("a", 777)
-        service.stop()
-        self.sql("DROP TABLE IF EXISTS wallets_totals_v1.daybook_hashes")
-        self.assert_compared()
-        self.use_another_build()
-        self.assert_rebuilt_for(5 + 2 * 777, "--bonus")
-
-    def test_erased_and_parked_events_are_no_difference(self):
-        service = self.start("--partitions=2", "--erasure_sweep=24h")
-        service.send("b", "describe", {"details": {"nickName": "+Marker"}})
-        service.send("b", "forget")
-        service.deposit("throws", 1)
-        service.deposit("c", TOO_LARGE)
-        service.stop()
-        self.assert_compared("--erasure_sweep=24h")
 
     def test_a_new_field_adds_a_column_and_a_removed_one_rebuilds(self):
         self.sql("ALTER TABLE wallet DROP xmin_; DELETE FROM daybook_folds WHERE value LIKE 'xmin %'")

@@ -29,6 +29,9 @@ DAYBOOK_FLAG(int, release, "Test", 1, "0 has no tables, 1 has totals.v1, 2 adds 
 DAYBOOK_FLAG(bool, doubles, "Test", false, "Evolve counts each deposit twice");
 DAYBOOK_FLAG(bool, raised, "Test", false, "the fold version is higher");
 DAYBOOK_FLAG(bool, bonus, "Test", false, "totals.v1 counts a deposit of 777 cents twice");
+DAYBOOK_FLAG(std::string, suffix, "Test", "", "totals.v1 appends it to each nickname that it stores");
+DAYBOOK_FLAG(bool, counts_names, "Test", false, "totals.v1 adds a cent for each description");
+DAYBOOK_FLAG(bool, statement, "Test", false, "balances.v1 has a statement, which shows each balance as 2 cents");
 DAYBOOK_FLAG(bool, grouped, "Test", false, "all wallets have the same placement");
 DAYBOOK_FLAG(bool, view, "Test", false, "the table of balances has a view");
 DAYBOOK_FLAG(std::string, reader, "Test", "", "adds a reader of Trail: embedded, postgres or outbox");
@@ -99,6 +102,13 @@ struct Balances : daybook::postgres::States<Wallet> {
 };
 // [states]
 
+struct BalancesWithStatement : Balances {
+  static void On(const daybook::Recorded<v1::Deposited>& deposit, Sql& sql) {
+    sql.Execute("UPDATE wallet SET cents = 2 WHERE id = $1", deposit.stream.key());
+  }
+  static void On(const auto& /*any other event*/, Sql& /*sql*/) {}
+};
+
 struct EmbeddedBalances : daybook::projection::States<Wallet> {
   static constexpr std::string_view kName = Balances::kName;
 };
@@ -121,7 +131,9 @@ struct Totals {
   // The nickname "+x" stores a personal value, and "-x" deletes it.
   static void On(const daybook::Recorded<v1::Described>& described, Sql& sql) {
     const std::string& name = described.event.details().nickname();
-    if (name.starts_with('+')) sql.Execute("INSERT INTO entry VALUES ($1)", name.substr(1));
+    if (name.starts_with('+'))
+      sql.Execute("INSERT INTO entry VALUES ($1)", name.substr(1) + daybook::FlagValue(FLAGS_suffix));
+    if (daybook::FlagValue(FLAGS_counts_names)) sql.Execute("UPDATE total SET cents = cents + 1");
     if (name.starts_with('-')) sql.Execute("DELETE FROM entry WHERE id = $1", name.substr(1));
   }
   static void On(const daybook::Recorded<v1::Forgotten>& /*forgotten*/, Sql& /*sql*/) {}
@@ -299,10 +311,15 @@ static int Main(int argc, char** argv) {
   }
   if (has("--release=0")) return run();
   if (has("--view")) app.Project<EmbeddedBalances, Wallet>().View<EmbeddedBalances, v1::WalletState>("/balances/{id}");
-  // [project]
-  const auto database = daybook::postgres::Database::FromSettings();
-  app.ProjectTo<Balances, Wallet>(database);
-  // [project]
+  const auto project = [&app] {
+    // [project]
+    const auto database = daybook::postgres::Database::FromSettings();
+    app.ProjectTo<Balances, Wallet>(database);
+    // [project]
+    return database;
+  };
+  const auto database = has("--statement") ? daybook::postgres::Database::FromSettings() : project();
+  if (has("--statement")) app.ProjectTo<BalancesWithStatement, Wallet>(database);
   app.Query<Balances, v1::WalletRequest, v1::WalletState>("/wallet", database.Read<Balances>(&ReadWallet));
   if (has("--release=3")) {
     AddTotals<Totals2>(app.Replaced(Totals::kName), database);

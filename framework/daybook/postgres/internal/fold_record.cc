@@ -12,6 +12,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/postgres/internal/checkpoints.h"
+#include "daybook/postgres/internal/statement_hashes.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 
 namespace daybook::postgres::internal {
@@ -145,6 +146,13 @@ bool HasChangedSchemaSql(const Schema& schema, const Definition& definition) {
   return schema.comment.starts_with(kCommentStart) && schema.comment != CommentOf(definition);
 }
 
+bool HasOnlyStateTables(const Schema& schema, const Definition& definition) {
+  return std::ranges::all_of(schema.tables, [&](const std::string& table) {
+    const auto input = std::ranges::find(definition.inputs, table, &Definition::Input::category);
+    return input == definition.inputs.end() ? table.starts_with("daybook_") : input->has_table;
+  });
+}
+
 void OutdateOtherBuilds(const Entries& stored, Entries& out) {
   for (const auto& [build, standing] : Under(stored, "build")) out["build " + build] = kOutdated;
   out[OwnBuild()] = "";
@@ -190,6 +198,21 @@ absl::StatusOr<std::optional<Difference>> FoldRecord::Compare(Connection& databa
         .concerns_readers = false};
   }
   return removed;
+}
+
+std::optional<Difference> FoldRecord::FindUncomparable(const Schema& schema, const Definition& definition) const {
+  const bool has_statements =
+      std::ranges::any_of(definition.inputs, [](const auto& input) { return input.make_handler != nullptr; });
+  const bool has_hashes = StatementHashes::ExistIn(schema);
+  // Releases up to 0.5.0 recorded neither hashes nor kSchema, and their statements may have filled any other table.
+  const bool may_have_had_statements = has_hashes || (!entries_.contains("schema") && !definition.schema_sql.empty() &&
+                                                      !HasOnlyStateTables(schema, definition));
+  if (has_statements ? has_hashes : !may_have_had_statements) return std::nullopt;
+  return Difference{.kind = Difference::Kind::kFold,
+                    .why = has_hashes ? "the tables were written with statements, but this program has none"
+                                      : "the tables have no record of the statements that wrote them",
+                    .is_urgent = !exists_,  // a claim needs the record
+                    .concerns_readers = false};
 }
 
 absl::Status FoldRecord::Store(Connection& database, const Entries& entries) {
@@ -318,12 +341,8 @@ std::string CommentOf(const Definition& definition) {
 absl::StatusOr<RebuildMethod> PlanRebuild(Connection& database, const Schema& schema, const Definition& definition,
                                           const Difference& difference) {
   // kSchema may have put rows into any other table.
-  const auto starts_empty = [&](const std::string& table) {
-    const auto input = std::ranges::find(definition.inputs, table, &Definition::Input::category);
-    return input == definition.inputs.end() ? table.starts_with("daybook_") : input->has_table;
-  };
   if (difference.kind == Difference::Kind::kFold && !HasChangedSchemaSql(schema, definition) &&
-      std::ranges::all_of(schema.tables, starts_empty)) {
+      HasOnlyStateTables(schema, definition)) {
     return RebuildMethod::kTruncate;
   }
   DAYBOOK_ASSIGN_OR_RETURN(const std::string dependents, schema.Dependents(database));

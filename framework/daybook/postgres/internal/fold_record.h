@@ -44,6 +44,8 @@ class FoldRecord {
   bool was_rebuilt() const;
   // Only reads. An added field is no difference. Without a record, it examines the rows themselves.
   absl::StatusOr<std::optional<Difference>> Compare(Connection& database, const Tables& tables) const;
+  // Returns a difference if the tables may hold the results of statements that cannot be compared with this program's.
+  std::optional<Difference> FindUncomparable(const Schema& schema, const Definition& definition) const;
 
   // Adds this program's folds and fields, and creates the table if it may. Precondition: there is no difference.
   absl::Status Join(Connection& database, const Schema& schema, const Tables& tables);

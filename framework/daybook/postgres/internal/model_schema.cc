@@ -20,7 +20,8 @@ absl::Status Model::Prepare(Connection& database) {
   served_generation_ = difference_ ? 0 : generation_;
   has_served_ = has_served_ || !difference_;
   rows_ = Rows::kUnchecked;
-  has_uncompared_statements_ = true;  // another build may have written since the last session or term
+  // Another build may have written since the last session or term.
+  has_uncompared_statements_ = translator_->has_own_statements();
   is_prepared_ = true;
   versions_due_ = absl::ZeroDuration();
   checkpoints_due_ = absl::ZeroDuration();
@@ -75,6 +76,7 @@ absl::Status Model::OpenTables(Connection& database, const Schema& schema) {
   if (is_same && difference_ && difference_->kind == Difference::Kind::kErasure) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(record_, FoldRecord::Read(database, schema));
   DAYBOOK_ASSIGN_OR_RETURN(difference_, record_.Compare(database, translator_->tables()));
+  if (!difference_) difference_ = record_.FindUncomparable(schema, options_.definition);
   if (difference_ && !difference_->concerns_readers && app::internal::EngineCore::Of(engine_).has_external_events())
     difference_.reset();
   const absl::Status has_same_sql = record_.CheckSchemaSql(schema, options_.definition);
@@ -98,7 +100,9 @@ absl::Status Model::JoinTables(Connection& database) {
   DAYBOOK_RETURN_IF_ERROR(sweeps_.Prepare(database, schema));
   DAYBOOK_ASSIGN_OR_RETURN(record_, FoldRecord::Read(database, schema));
   DAYBOOK_RETURN_IF_ERROR(record_.Join(database, schema, translator_->tables()));
-  DAYBOOK_RETURN_IF_ERROR(translator_->hashes().Prepare(database, schema));
+  const StatementHashes& hashes = translator_->hashes();
+  DAYBOOK_RETURN_IF_ERROR(translator_->has_own_statements() ? hashes.Prepare(database, schema)
+                                                            : hashes.Drop(database, schema));
   return app::internal::EngineCore::Of(engine_).has_external_events()
              ? absl::OkStatus()
              : record_.AddWriter(database, options_.definition);

@@ -2,16 +2,13 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
-#include <set>
-#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
 #include "daybook/engine/internal/engine_core.h"
-#include "daybook/engine/internal/upgrade/fold_sample.h"
 
 namespace daybook::postgres::internal {
 namespace {
@@ -26,14 +23,7 @@ struct Uncompared {
   PartitionId partition;
   Position after;
   Position last;
-  std::vector<ParkedReference> parked;
-
-  // A parked event gets its hash when it is applied, perhaps by a later build.
-  bool IsParked(const store::EventView& event) const {
-    return std::ranges::any_of(parked, [&](const ParkedReference& one) {
-      return one.command <= event.position && one.stream == event.stream;
-    });
-  }
+  std::uint64_t generation;
 };
 
 absl::StatusOr<std::vector<Uncompared>> FindUncompared(const StatementCheck& check) {
@@ -42,52 +32,59 @@ absl::StatusOr<std::vector<Uncompared>> FindUncompared(const StatementCheck& che
   for (const Checkpoint& checkpoint : stored) {
     const PartitionId partition = checkpoint.partition;
     if (check.engine.is_shared() && check.engine.partitions()[partition.value()]->term() == 0) continue;
-    Uncompared events = {partition, check.record.ComparedUpTo(partition), checkpoint.mark.position, {}};
-    if (events.after >= events.last) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(events.parked, check.checkpoints.ReadParked(check.database, partition));
-    all.push_back(std::move(events));
+    const Position after = check.record.ComparedUpTo(partition);
+    if (after < checkpoint.mark.position)
+      all.push_back({partition, after, checkpoint.mark.position, checkpoint.generation});
   }
   return all;
 }
 
-// Returns the category of the first stream that is not erased, or "".
-absl::StatusOr<std::string> FirstUnerased(app::Engine& engine, store::EventStore& log,
-                                          const std::set<std::string>& streams) {
-  for (const std::string& text : streams) {
-    const StreamId stream = StreamId::Parse(text).value_or(StreamId());
-    const auto aggregate = std::ranges::find(app::internal::EngineCore::Of(engine).aggregates(), stream.category(),
-                                             &app::internal::AggregatePart::category);
-    if (aggregate == app::internal::EngineCore::Of(engine).aggregates().end()) return std::string(stream.category());
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, app::internal::HasErasure(log, stream, aggregate->upcasters));
-    // A restore may have undone the erasing event, but the values are hidden all the same.
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_hidden, app::internal::EngineCore::Of(engine).HidesValuesOf(stream));
-    if (!is_erased && !is_hidden) return aggregate->category;
+// Returns the revision of the first erasing event after this one in its stream, or 0.
+absl::StatusOr<Revision> FindNextErasure(const StatementCheck& check, store::EventStore& log,
+                                         const store::EventView& event) {
+  const StreamId stream = StreamId::Parse(event.stream).value_or(StreamId());
+  for (const auto later = log.ReadStream(stream, event.revision.Next(), store::Direction::kForwards);;) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, later->Next());
+    if (!has_event) return Revision();
+    if (check.translator.Erases(later->event())) return later->event().revision;
   }
-  return "";
+}
+
+// Hashes are also missing from tables that were emptied or restored during the check.
+absl::Status CheckSameTables(const StatementCheck& check, const Uncompared& events) {
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<Checkpoint> stored, check.checkpoints.Read(check.database));
+  const Checkpoint& now = stored[events.partition.value()];
+  if (now.generation == events.generation && now.mark.position >= events.last) return absl::OkStatus();
+  return absl::UnavailableError("the tables were replaced");
 }
 
 absl::StatusOr<std::string> CompareRun(const StatementCheck& check, const Uncompared& events, Position after,
                                        Position last) {
   DAYBOOK_RETURN_IF_ERROR(check.pause());
-  const StatementHashes& table = check.translator.hashes();
-  DAYBOOK_ASSIGN_OR_RETURN(const EventHashes stored, table.Read(check.database, events.partition, after, last));
-  store::EventStore& log = check.engine.log(events.partition);
-  std::set<std::string> differing;
-  EventHashes adopted;
+  DAYBOOK_ASSIGN_OR_RETURN(const EventHashes stored,
+                           check.translator.hashes().Read(check.database, events.partition, after, last));
+  store::EventStore& log = app::internal::EngineCore::Of(check.engine).raw_log(events.partition);  // as the writer does
+  StringMap<Revision> erased_up_to;  // so that each stream is read once for each erasure
   for (const auto cursor = log.ReadAll(after.Next()); after < last; after = after.Next()) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, cursor->Next());
     if (!has_event) return absl::UnavailableError("the log is behind the tables");
     const store::EventView& event = cursor->event();
-    const std::optional<StatementHash> own = check.translator.HashOf(events.partition, event);
     if (const auto old = stored.find(event.position); old != stored.end()) {
-      if (own != old->second) differing.emplace(event.stream);
-    } else if (own && !events.IsParked(event)) {
-      adopted.emplace(event.position, *own);
+      if (old->second.blank == kUnappliedHash) continue;
+      const EventHash own = check.translator.HashOf(events.partition, event);
+      if (own.blank == old->second.blank) {
+        if (own.full == old->second.full) continue;
+        Revision& erasure = erased_up_to[event.stream];
+        if (erasure <= event.revision) {
+          DAYBOOK_ASSIGN_OR_RETURN(erasure, FindNextErasure(check, log, event));
+        }
+        if (erasure > event.revision) continue;
+      }
     }
+    DAYBOOK_RETURN_IF_ERROR(CheckSameTables(check, events));
+    return std::string(event.stream.substr(0, event.stream.find('/')));
   }
-  DAYBOOK_ASSIGN_OR_RETURN(std::string category, FirstUnerased(check.engine, log, differing));
-  if (category.empty()) DAYBOOK_RETURN_IF_ERROR(table.Adopt(check.database, events.partition, adopted));
-  return category;
+  return "";
 }
 
 absl::StatusOr<std::string> CompareAllOf(const StatementCheck& check, const Uncompared& events) {

@@ -14,8 +14,8 @@
 
 namespace daybook::postgres::internal {
 
-// Compares the statements that this build makes of the applied events with their stored hashes. It leaves out erased
-// streams. An event without a hash, which an earlier release has applied, gets that of this build.
+// Compares the statements that this build makes of the applied events with their stored hashes. It compares erased
+// events without their personal values. An event without a hash, which an earlier release has applied, differs.
 //
 // The FoldRecord says how far this build has come in each partition. The next check continues there, so it also covers
 // what another build has written meanwhile. In a cluster, each partition's leader does that.

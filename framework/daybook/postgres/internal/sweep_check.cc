@@ -1,7 +1,6 @@
 #include "daybook/postgres/internal/sweep_check.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -14,34 +13,15 @@ namespace {
 
 constexpr char kBlanksTable[] = "daybook_blanks";
 
-bool HasPersonalFields(const google::protobuf::Descriptor& type) {
-  std::set<std::string> fields;
-  codec::internal::ListErasedFields(type, fields);
-  return !fields.empty();
-}
-
-// Returns the event types with a property, and the old types that are upcast to them.
-StringSet TypesWith(const app::internal::AggregatePart& aggregate, bool (*has)(const google::protobuf::Descriptor&)) {
-  StringSet types;
-  for (const app::internal::EventPart& event : aggregate.events) {
-    if (has(*event.type->GetDescriptor())) types.emplace(event.type->GetTypeName());
-  }
-  const auto is_listed = [&](const std::string& type) { return types.contains(type); };
-  for (const std::string& old : aggregate.upcasters.OldTypes()) {
-    if (std::ranges::any_of(aggregate.upcasters.CurrentTypes(old), is_listed)) types.insert(old);
-  }
-  return types;
-}
-
 }  // namespace
 
 SweepCheck::SweepCheck(const Definition& definition, const std::vector<app::internal::AggregatePart>& aggregates) {
   for (const app::internal::AggregatePart& aggregate : aggregates) {
     const auto input = std::ranges::find(definition.inputs, aggregate.category, &Definition::Input::category);
-    Types types = {&aggregate.upcasters, TypesWith(aggregate, &codec::internal::IsErasing), {}};
+    Types types = {&aggregate.upcasters, ErasingTypesOf(aggregate), {}};
     if (input == definition.inputs.end() || types.erasing.empty()) continue;
     // The erasing event clears a state, whatever came before it.
-    if (input->make_handler != nullptr) types.personal = TypesWith(aggregate, &HasPersonalFields);
+    if (input->make_handler != nullptr) types.personal = PersonalTypesOf(aggregate);
     is_needed_ = is_needed_ || !types.personal.empty();
     types_[aggregate.category] = std::move(types);
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -9,8 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/internal/envelope.h"
+#include "daybook/codec/internal/personal_data.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/engine/internal/engine_core.h"
+#include "daybook/engine/internal/erased_event.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 
 namespace daybook::postgres::internal {
@@ -56,7 +59,34 @@ absl::Status Guarded(std::string_view what, absl::FunctionRef<absl::Status()> co
 
 StreamId StreamOf(const store::EventView& event) { return StreamId::Parse(event.stream).value_or(StreamId()); }
 
+bool HasPersonalFields(const google::protobuf::Descriptor& type) {
+  std::set<std::string> fields;
+  codec::internal::ListErasedFields(type, fields);
+  return !fields.empty();
+}
+
+// Returns the event types with a property, and the old types that are upcast to them.
+StringSet TypesWith(const app::internal::AggregatePart& aggregate, bool (*has)(const google::protobuf::Descriptor&)) {
+  StringSet types;
+  for (const app::internal::EventPart& event : aggregate.events) {
+    if (has(*event.type->GetDescriptor())) types.emplace(event.type->GetTypeName());
+  }
+  const auto is_listed = [&](const std::string& type) { return types.contains(type); };
+  for (const std::string& old : aggregate.upcasters.OldTypes()) {
+    if (std::ranges::any_of(aggregate.upcasters.CurrentTypes(old), is_listed)) types.insert(old);
+  }
+  return types;
+}
+
 }  // namespace
+
+StringSet ErasingTypesOf(const app::internal::AggregatePart& aggregate) {
+  return TypesWith(aggregate, &codec::internal::IsErasing);
+}
+
+StringSet PersonalTypesOf(const app::internal::AggregatePart& aggregate) {
+  return TypesWith(aggregate, &HasPersonalFields);
+}
 
 bool ContinuesPart(std::string_view part_envelope, const store::EventView& next) {
   EventMetadata metadata;
@@ -90,8 +120,12 @@ absl::StatusOr<std::unique_ptr<Translator>> Translator::Make(const Definition& d
     }
     Input& input = made->inputs_.emplace_back();
     input.prefix = declared.category + "/";
-    input.fold = aggregate->fold;
-    if (declared.make_handler != nullptr) input.handler = declared.make_handler(aggregate->upcasters);
+    input.aggregate = &*aggregate;
+    if (declared.make_handler != nullptr) {
+      input.handler = declared.make_handler(aggregate->upcasters);
+      input.erasing_types = ErasingTypesOf(*aggregate);
+      input.personal_types = PersonalTypesOf(*aggregate);
+    }
     if (!declared.has_table) continue;
     DAYBOOK_ASSIGN_OR_RETURN(input.table, StateTable::Make(schema, *aggregate));
   }
@@ -139,7 +173,7 @@ absl::Status Translator::LoadStates(Connection& database, PartitionId partition,
 absl::Status Translator::Translate(Connection& database, PartitionId partition, std::span<const Command> commands,
                                    Scope scope) {
   std::vector<Statement> unsent;
-  EventHashes hashes;
+  HashChanges hashes;
   for (const Command& command : commands) {
     DAYBOOK_RETURN_IF_ERROR(TranslateOne(partition, command, scope, unsent, hashes));
     DAYBOOK_RETURN_IF_ERROR(CheckBatchSize(commands));
@@ -164,7 +198,7 @@ Translator::State& Translator::StateOf(const Input& input, std::string_view stre
     state = std::make_unique<State>();
     state->input = &input;
     state->key = stream.substr(input.prefix.size());
-    state->message.reset(input.fold.empty->New());
+    state->message.reset(input.aggregate->fold.empty->New());
   }
   return *state;
 }
@@ -201,18 +235,21 @@ absl::Status Translator::LoadStatesOf(const Input& input, Connection& database, 
 }
 
 absl::Status Translator::TranslateOne(PartitionId partition, Command command, Scope scope, std::vector<Statement>& out,
-                                      EventHashes& hashes) {
+                                      HashChanges& hashes) {
+  const bool has_hashes = scope != Scope::kStateRows && has_own_statements();
   CollectedSql sql;
   for (const store::EventView& event : command) {
     const Input* const input = InputOf(event);
     if (input != nullptr && input->table != nullptr && scope != Scope::kStatements)
       DAYBOOK_RETURN_IF_ERROR(Evolve(*input, partition, event));
-    if (scope == Scope::kStateRows) continue;
+    if (!has_hashes) continue;
     const std::size_t earlier = sql.statements.size();
     if (input != nullptr && input->handler) DAYBOOK_RETURN_IF_ERROR(Handle(*input, partition, event, metadata_, sql));
     DAYBOOK_RETURN_IF_ERROR(sql.status);
     // An event without statements needs a hash too, because a later build may have some for it.
-    hashes.emplace_hint(hashes.end(), event.position, HashOfStatements(std::span(sql.statements).subspan(earlier)));
+    const StatementHash full = HashOfStatements(std::span(sql.statements).subspan(earlier));
+    hashes.Add(event, WithBlankHash(input, partition, event, full));
+    if (Erases(event)) hashes.Erase(event);
   }
   if (!sql.statements.empty()) WriteChangedStates(out);
   for (Statement& statement : sql.statements) Append(std::move(statement), out);
@@ -229,12 +266,46 @@ absl::Status Translator::Handle(const Input& input, PartitionId partition, const
   });
 }
 
-std::optional<StatementHash> Translator::HashOf(PartitionId partition, const store::EventView& event) const {
-  const Input* const input = InputOf(event);
+StatementHash Translator::HashAsGiven(const Input* input, PartitionId partition, const store::EventView& event) const {
   CollectedSql sql;
   EventMetadata metadata;
   if (input != nullptr && input->handler) sql.status.Update(Handle(*input, partition, event, metadata, sql));
-  return sql.status.ok() ? std::optional(HashOfStatements(sql.statements)) : std::nullopt;
+  return sql.status.ok() ? HashOfStatements(sql.statements) : kFailureHash;
+}
+
+EventHash Translator::WithBlankHash(const Input* input, PartitionId partition, const store::EventView& event,
+                                    StatementHash full) const {
+  if (input == nullptr || !input->personal_types.contains(event.type)) return {full, full};
+  absl::StatusOr<store::internal::EventReplacement> erased;
+  const absl::Status thrown = runtime::internal::GuardUserCode(
+      "an upcaster", [&] { erased = app::internal::WithoutPersonalData(*input->aggregate, event); });
+  if (!thrown.ok() || !erased.ok()) return {kFailureHash, full};
+  if (erased->type == event.type && erased->data == event.data) return {full, full};
+  store::EventView blank = event;
+  blank.type = erased->type;
+  blank.data = erased->data;
+  return {HashAsGiven(input, partition, blank), full};
+}
+
+EventHash Translator::HashOf(PartitionId partition, const store::EventView& event) const {
+  const Input* const input = InputOf(event);
+  return WithBlankHash(input, partition, event, HashAsGiven(input, partition, event));
+}
+
+std::vector<Statement> Translator::HashParked(PartitionId partition, std::span<const Command> commands) const {
+  if (!has_own_statements()) return {};
+  HashChanges hashes;
+  for (const Command command : commands) {
+    // A retry leaves out the events of other aggregates.
+    for (const store::EventView& event : command)
+      hashes.Add(event, Reads(event) ? EventHash() : HashOf(partition, event));
+  }
+  return hashes_.Store(partition, hashes);
+}
+
+bool Translator::Erases(const store::EventView& event) const {
+  const Input* const input = InputOf(event);
+  return input != nullptr && input->erasing_types.contains(event.type);
 }
 
 absl::Status Translator::Evolve(const Input& input, PartitionId partition, const store::EventView& event) {
@@ -242,7 +313,7 @@ absl::Status Translator::Evolve(const Input& input, PartitionId partition, const
   DAYBOOK_RETURN_IF_ERROR(ReplayUpTo(partition, event, state));
   state.revision = event.revision;
   if (!std::exchange(state.is_changed, true)) changed_.push_back(&state);
-  return Guarded("Evolve", [&] { return input.fold.add(event.type, event.data, *state.message); });
+  return Guarded("Evolve", [&] { return input.aggregate->fold.add(event.type, event.data, *state.message); });
 }
 
 absl::Status Translator::ReplayUpTo(PartitionId partition, const store::EventView& event, State& state) {
@@ -259,7 +330,7 @@ absl::Status Translator::ReplayUpTo(PartitionId partition, const store::EventVie
       return absl::DataLossError(absl::StrCat("the log lacks events of ", ToAbsl(event.stream), ": run --verify"));
     const store::EventView& next = earlier->event();
     DAYBOOK_RETURN_IF_ERROR(
-        Guarded("Evolve", [&] { return state.input->fold.add(next.type, next.data, *state.message); }));
+        Guarded("Evolve", [&] { return state.input->aggregate->fold.add(next.type, next.data, *state.message); }));
   }
   batch_bytes_ += state.message->ByteSizeLong();
   return absl::OkStatus();

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -29,10 +28,14 @@ std::vector<Command> SplitIntoCommands(std::span<const store::EventView> events)
 // Returns whether the event after a part belongs to the same command. An import into more partitions separates them.
 bool ContinuesPart(std::string_view part_envelope, const store::EventView& next);
 
+// Both include the old types that are upcast to such a type.
+StringSet ErasingTypesOf(const app::internal::AggregatePart& aggregate);
+StringSet PersonalTypesOf(const app::internal::AggregatePart& aggregate);
+
 // Turns commands into a projection's statements. Nearby changes of a state are written once, unless one of the
 // projection's own statements comes in between.
 //
-// Thread safety: one thread at a time; tables, hashes, Reads and HashOf from any thread.
+// Thread safety: one thread at a time; the const methods from any thread.
 class Translator {
  public:
   enum class Scope : std::uint8_t { kAll, kStateRows, kStatements };
@@ -54,17 +57,23 @@ class Translator {
   absl::Status LoadStates(Connection& database, PartitionId partition, std::span<const Command> commands);
   // Adds the statements and their hashes to the connection's pipeline. Call Reset unless they are committed.
   absl::Status Translate(Connection& database, PartitionId partition, std::span<const Command> commands, Scope scope);
-  // Returns the hash that Translate would store for the event; nullopt if the projection fails on it.
-  std::optional<StatementHash> HashOf(PartitionId partition, const store::EventView& event) const;
+  // Returns the hashes that Translate would store for the event.
+  EventHash HashOf(PartitionId partition, const store::EventView& event) const;
+  // Returns the statements that store the hashes of commands that are parked. Translate replaces them.
+  std::vector<Statement> HashParked(PartitionId partition, std::span<const Command> commands) const;
+  // Returns whether the event erases the values that the projection's statements have taken from its stream.
+  bool Erases(const store::EventView& event) const;
   // Forgets all states.
   void Reset();
 
  private:
   struct Input {
     std::string prefix;  // of its streams
-    app::internal::StateFold fold;
+    const app::internal::AggregatePart* aggregate = nullptr;
     std::unique_ptr<StateTable> table;  // may be null
     Handler handler;                    // may be empty
+    StringSet erasing_types;            // empty without a handler
+    StringSet personal_types;           // likewise
   };
   struct State {
     const Input* input = nullptr;
@@ -82,9 +91,13 @@ class Translator {
   absl::Status LoadStatesOf(const Input& input, Connection& database, PartitionId partition,
                             std::span<const Command> commands);
   absl::Status TranslateOne(PartitionId partition, Command command, Scope scope, std::vector<Statement>& out,
-                            EventHashes& hashes);
+                            HashChanges& hashes);
   absl::Status Handle(const Input& input, PartitionId partition, const store::EventView& event, EventMetadata& metadata,
                       Sql& sql) const;
+  StatementHash HashAsGiven(const Input* input, PartitionId partition, const store::EventView& event) const;
+  // Adds the hash of the event without its personal values.
+  EventHash WithBlankHash(const Input* input, PartitionId partition, const store::EventView& event,
+                          StatementHash full) const;
   absl::Status Evolve(const Input& input, PartitionId partition, const store::EventView& event);
   absl::Status ReplayUpTo(PartitionId partition, const store::EventView& event, State& state);
   void WriteChangedStates(std::vector<Statement>& out);

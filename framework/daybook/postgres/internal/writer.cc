@@ -153,6 +153,7 @@ std::vector<ParkedReference> Writer::HeldBack(Command command, const Refusals& r
 
 absl::Status Writer::Commit(Connection& database, std::span<const Command> commands, const Refusals& refusals) {
   std::vector<Command> applied;
+  std::vector<Command> held_commands;
   std::deque<std::vector<store::EventView>> rests;  // of the commands that are parked in part
   std::vector<ParkedReference> added;
   std::vector<Statement> bookkeeping;
@@ -162,6 +163,7 @@ absl::Status Writer::Commit(Connection& database, std::span<const Command> comma
       applied.push_back(command);
       continue;
     }
+    held_commands.push_back(command);
     std::vector<store::EventView> rest;
     std::ranges::copy_if(command, std::back_inserter(rest), [&](const store::EventView& event) {
       return model_.translator.Reads(event) &&
@@ -177,6 +179,7 @@ absl::Status Writer::Commit(Connection& database, std::span<const Command> comma
   }
   if (parked_.size() + added.size() > model_.progress.options().parked_events_max) return ParkingIsFull(parked_.size());
   model_.sweeps.Note(partition_, commands, bookkeeping);
+  bookkeeping.append_range(model_.translator.HashParked(partition_, held_commands));
 
   const store::EventView& last = commands.back().back();
   Checkpoint next = checkpoint_;

@@ -95,8 +95,8 @@ STANDARD = set(
 )
 
 POSIX = re.compile(
-    r"^(?:sys/\w+|netinet/\w+|arpa/\w+|linux/\w+|unistd|fcntl|dirent|dlfcn|errno|pthread|sched|signal|stdint|stdlib|"
-    r"link|malloc|netdb|poll|pwd|time)\.h$"
+    r"^(?:sys/\w+|netinet/\w+|arpa/\w+|linux/\w+|unistd|fcntl|dirent|dlfcn|errno|pthread|sched|signal|spawn|stdint|"
+    r"stdlib|link|malloc|netdb|poll|pwd|time)\.h$"
 )
 
 EXAMPLE = "examples/beneficiary/"

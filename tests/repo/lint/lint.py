@@ -37,6 +37,7 @@ ALLOWED = [
     ("mutex", "framework/daybook/base/internal/wait.h", "its timeout must follow the monotonic clock"),
     ("example_words", "framework/daybook/app/internal/identifiers.h", "the default of a released struct must stay"),
     ("regex", "framework/daybook/cdc/internal/connector_settings.cc", "an operator's patterns, on short names"),
+    ("getenv", "framework/daybook/tool/repository/rclone_objects.cc", "rclone inherits the environment"),
     ("getenv", "tests/system/random/service/*", "it is configured before any flag is parsed"),
     ("sleep", "tests/system/random/service/machine.cc", "it polls memory that another process writes"),
     ("sys_path", "tests/start.py", "it finds the repository for the tests that CTest starts"),

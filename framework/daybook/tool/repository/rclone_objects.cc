@@ -1,5 +1,6 @@
 // rclone supplies the providers, their credentials and encryption. Each call runs it once.
 #include <fcntl.h>
+#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -38,7 +39,6 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr int kProgramNotFound = 127;
 constexpr int kRcloneFolderNotFound = 3;
 constexpr std::size_t kRcloneErrorBytesMax = 600;
 constexpr absl::Duration kRcloneReport = absl::Seconds(10);
@@ -50,8 +50,8 @@ struct Finished {
   std::string errors;
 };
 
-absl::Status CannotRunRclone() {
-  return absl::UnavailableError(absl::StrCat("cannot run rclone: ", std::generic_category().message(errno)));
+absl::Status CannotRunRclone(int error = errno) {
+  return absl::UnavailableError(absl::StrCat("cannot run rclone: ", std::generic_category().message(error)));
 }
 
 std::string PathOfDescriptor(int descriptor) { return absl::StrCat("/proc/self/fd/", descriptor); }
@@ -84,8 +84,27 @@ absl::StatusOr<int> AwaitExit(pid_t child, const std::string& what, int errors, 
   return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
+absl::StatusOr<pid_t> SpawnRclone(std::vector<std::string> command, const std::array<int, 3>& streams) {
+  std::vector<char*> words;
+  for (std::string& word : command) words.push_back(word.data());
+  words.push_back(nullptr);
+  posix_spawn_file_actions_t actions;
+  int error = posix_spawn_file_actions_init(&actions);
+  for (std::size_t i = 0; i < streams.size() && error == 0; ++i) {
+    error = posix_spawn_file_actions_adddup2(&actions, streams[i], static_cast<int>(i));
+  }
+  pid_t child = 0;
+  if (error == 0) error = posix_spawnp(&child, words.front(), &actions, nullptr, words.data(), environ);
+  posix_spawn_file_actions_destroy(&actions);
+  if (error == 0) return child;
+  if (error != ENOENT && error != EACCES) return CannotRunRclone(error);
+  return BackupRefusal(
+      "rclone is not on the PATH. Install version 1.60 or later with `apt install rclone`, from conda-forge, or "
+      "from https://rclone.org/install/. Then define the remote with `rclone config`");
+}
+
 // The standard streams are files in memory, so no pipe can block, and no commit reaches the local disk.
-absl::StatusOr<Finished> RunToEnd(std::vector<std::string> command, std::string_view input,
+absl::StatusOr<Finished> RunToEnd(const std::vector<std::string>& command, std::string_view input,
                                   const std::stop_token& stop) {
   std::array<int, 3> streams = {-1, -1, -1};
   const absl::Cleanup close_all = [&] {
@@ -96,16 +115,7 @@ absl::StatusOr<Finished> RunToEnd(std::vector<std::string> command, std::string_
     if (stream < 0) return CannotRunRclone();
   }
   if (!daybook::internal::WriteAndSync(PathOfDescriptor(streams[0]), O_WRONLY, input)) return CannotRunRclone();
-  std::vector<char*> words;
-  for (std::string& word : command) words.push_back(word.data());
-  words.push_back(nullptr);
-  const pid_t child = fork();
-  if (child < 0) return CannotRunRclone();
-  if (child == 0) {
-    for (std::size_t i = 0; i < streams.size(); ++i) dup2(streams[i], static_cast<int>(i));
-    execvp(words.front(), words.data());
-    _exit(kProgramNotFound);
-  }
+  DAYBOOK_ASSIGN_OR_RETURN(const pid_t child, SpawnRclone(command, streams));
   Finished finished;
   DAYBOOK_ASSIGN_OR_RETURN(finished.code, AwaitExit(child, absl::StrCat("rclone ", command.at(1)), streams[2], stop));
   DAYBOOK_ASSIGN_OR_RETURN(finished.output, ReadFile(PathOfDescriptor(streams[1])));
@@ -264,13 +274,8 @@ class RcloneObjects final : public ObjectStore {
                    {"--ask-password=false", "--contimeout=15s", "--timeout=1m", "--retries=2", "--low-level-retries=3",
                     "--multi-thread-streams=0", "--stats=3s", "--stats-one-line", "--stats-log-level=NOTICE", "--"});
     command.insert(command.end(), paths.begin(), paths.end());
-    DAYBOOK_ASSIGN_OR_RETURN(Finished finished, RunToEnd(std::move(command), input, stop_));
+    DAYBOOK_ASSIGN_OR_RETURN(Finished finished, RunToEnd(command, input, stop_));
     if (finished.code == 0) return std::move(finished.output);
-    if (finished.code == kProgramNotFound) {
-      return BackupRefusal(
-          "rclone is not on the PATH. Install version 1.60 or later with `apt install rclone`, from conda-forge, or "
-          "from https://rclone.org/install/. Then define the remote with `rclone config`");
-    }
     const std::string text =
         absl::StrCat("rclone ", action, " failed for ", remote_, ": ", LastMessageOf(finished.errors));
     if (SuggestsDamage(finished.errors)) return absl::Status(if_damage_is_suggested, text);

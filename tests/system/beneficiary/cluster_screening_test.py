@@ -16,6 +16,7 @@ import random
 import tempfile
 import threading
 import time
+import unittest
 from collections.abc import Callable
 from typing import Any
 
@@ -128,6 +129,7 @@ def check_operations(instances: Instances) -> None:
 def check_instance_without_provider(instances: Instances) -> None:
     """It would leave changed names unscreened in the partitions that it leads, so it needs --cluster_retired."""
     flags = [flag for flag in instances.flags if not flag.startswith("--screening_url")]
+    unaccepted = list(flags)
     flags.append("--accept_schema_changes=screening")  # it copies the to-do list of a peer
     with Service(instances.binary, f"{instances.directory}/without-provider", *flags, until=Service.SERVING) as service:
         service.wait_unready("--cluster_retired=screening")
@@ -137,9 +139,15 @@ def check_instance_without_provider(instances: Instances) -> None:
             assert instances.services.pop(number).stop(60) == 0
         shown = json.loads(service.request("GET", "/cluster", edge="admin")[2])
         assert not any(one["here"] for one in shown["partitions"]) and "--cluster_retired" in shown["summary"], shown
+    with unittest.TestCase().assertRaisesRegex(RuntimeError, "the settings disable the process manager screening"):
+        Service(instances.binary, f"{instances.directory}/from-journal", *unaccepted, until=Service.SERVING)
     instances.flags = [*flags, "--cluster_retired=screening"]
     instances.start(0)
     wait_for(lambda: instances.owner_of(0) == 0, "an instance that has retired the manager leads")
+    wait_for(lambda: all(instances.owner_of(number) == 0 for number in range(4)), "it leads all partitions")
+    assert instances.services.pop(0).stop(60) == 0
+    with Service(instances.binary, f"{instances.directory}/from-journal", *unaccepted):
+        pass  # the log no longer requires the manager
 
 
 def kill_who_screens(instances: Instances, beneficiaries: Beneficiaries, provider: Provider, after: int) -> int:

@@ -3,7 +3,7 @@ daybook_module(auth
   HEADERS oidc.h
   SOURCES oidc.cc settings.cc internal/claims.cc internal/console_client.cc internal/console_login.cc
           internal/console_sessions.cc internal/issuer.cc internal/key_set.cc internal/provider_client.cc
-          internal/sealed_cookie.cc internal/strict_json.cc internal/token_kind.cc internal/trust.cc
+          internal/sealed_cookie.cc internal/token_kind.cc internal/trust.cc
           internal/trust_report.cc internal/verifier.cc
   PUBLIC daybook::app
   PRIVATE OpenSSL::Crypto Boost::json absl::cleanup absl::flat_hash_map absl::synchronization)

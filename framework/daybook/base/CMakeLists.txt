@@ -3,7 +3,7 @@ daybook_module(base
           internal/embedding.h internal/peer_secret.h internal/rate_limiter.h internal/tls.h internal/uuid_source.h
   SOURCES clock.cc config.cc hash.cc log.cc proxy_flag.cc quick_mutexes.cc reason.cc status.cc strings.cc
           internal/budget.cc internal/certificates.cc internal/check.cc internal/config_file.cc
-          internal/credential_status.cc internal/embedding.cc internal/json_doubles.cc internal/parse_retention.cc
+          internal/credential_status.cc internal/embedding.cc internal/json_parser.cc internal/parse_retention.cc
           internal/peer_secret.cc internal/periodic_task.cc internal/process_limits.cc internal/rate_limiter.cc
           internal/renewed_tls.cc internal/seal.cc internal/secret_file.cc internal/seeded_bugs.cc internal/shape.cc
           internal/text_file.cc internal/tls.cc internal/trace.cc internal/trace_context.cc internal/url.cc

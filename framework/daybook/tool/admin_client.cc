@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "daybook/base/internal/environment.h"
-#include "daybook/base/internal/json_doubles.h"
+#include "daybook/base/internal/json_parser.h"
 #include "daybook/base/internal/peer_secret.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
@@ -108,10 +108,8 @@ absl::StatusOr<boost::json::value> AskAdminForJson(const std::string& address, h
                                                    const std::string& target, absl::Duration timeout,
                                                    std::string body) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::string answer, AskAdmin(address, method, target, timeout, std::move(body)));
-  boost::system::error_code wrong;
-  boost::json::value value = boost::json::parse(answer, wrong);
-  daybook::internal::CorrectDoubles(answer, value);
-  if (!wrong && value.is_object()) return value;
+  boost::json::value value = daybook::internal::ParseJsonDocument(answer).value_or(nullptr);
+  if (value.is_object()) return value;
   return NotAdmin(address);
 }
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/internal/json_doubles.h"
+#include "daybook/base/internal/json_parser.h"
 #include "daybook/base/status.h"
 #include "daybook/http/internal/query.h"
 #include "daybook/tool/admin_client.h"
@@ -51,8 +51,9 @@ absl::Status RunState(const std::vector<std::string>& arguments, std::ostream& o
     out << answer;
     return absl::OkStatus();
   }
-  boost::json::value shown = boost::json::parse(answer);
-  daybook::internal::CorrectDoubles(answer, shown);
+  const auto parsed = daybook::internal::ParseJsonDocument(answer);
+  if (!parsed) return absl::DataLossError("the response is not JSON: " + parsed.error().cause);
+  const boost::json::value& shown = *parsed;
   const auto text = [&](const char* name) { return std::string(shown.at(name).as_string()); };
   out << text("stream") << " after revision " << shown.at("revision") << ", recorded at " << text("recorded_at")
       << "\n";

@@ -86,8 +86,8 @@ STANDARD = set(
     """
     algorithm any array atomic barrier bit bitset cassert cctype cerrno charconv chrono cinttypes clocale cmath
     compare concepts condition_variable coroutine csignal cstdarg cstddef cstdint cstdio cstdlib cstring ctime cwctype
-    deque exception filesystem forward_list fstream functional future initializer_list iomanip ios iosfwd iostream
-    istream iterator latch limits list locale map memory memory_resource mutex new numbers numeric optional
+    deque exception expected filesystem forward_list fstream functional future initializer_list iomanip ios iosfwd
+    iostream istream iterator latch limits list locale map memory memory_resource mutex new numbers numeric optional
     ostream queue random ranges ratio regex semaphore set shared_mutex source_location span sstream stack
     stdexcept stop_token streambuf string string_view syncstream system_error thread tuple type_traits typeindex
     typeinfo unordered_map unordered_set utility valarray variant vector version
@@ -119,7 +119,7 @@ THIRD_PARTY = [
     (r"^libpq-fe\.h$", "libpq",
      ["framework/daybook/postgres/internal/connection.cc", "examples/consolidation/postgres.cc", "bench/floors/"]),
     (r"^boost/(?:json|url)(?:/|\.hpp)|^boost/system/", "Boost.JSON and URL",
-     ["framework/daybook/base/log.cc", "framework/daybook/base/internal/json_doubles.cc",
+     ["framework/daybook/base/log.cc", "framework/daybook/base/internal/json_parser.",
       "framework/daybook/http/", "framework/daybook/observe/",
       "framework/daybook/app/", "framework/daybook/engine/", "framework/daybook/api/", "framework/daybook/admin/",
       "framework/daybook/host/", "framework/daybook/capture/", "framework/daybook/cdc/", "framework/daybook/kafka/",

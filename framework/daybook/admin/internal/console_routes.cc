@@ -14,7 +14,7 @@
 #include "daybook/app/internal/schemas/schema_version.h"
 #include "daybook/app/local_only.h"
 #include "daybook/app/message_json.h"
-#include "daybook/base/internal/json_doubles.h"
+#include "daybook/base/internal/json_parser.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -199,11 +199,7 @@ class ConsoleRoutes {
 }  // namespace
 
 boost::json::value DecodedMessage(std::string_view type, std::string_view bytes) {
-  const std::string text = JsonOfMessage(type, bytes).value_or("null");
-  boost::system::error_code error;
-  boost::json::value decoded = boost::json::parse(text, error);
-  daybook::internal::CorrectDoubles(text, decoded);
-  return decoded;
+  return daybook::internal::ParseJsonDocument(JsonOfMessage(type, bytes).value_or("null")).value_or(nullptr);
 }
 
 void AddConsoleRoutes(const ServiceParts& parts, Engine& engine, Host& host) {

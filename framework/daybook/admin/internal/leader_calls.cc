@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "daybook/app/internal/json/status_json.h"
-#include "daybook/base/internal/json_doubles.h"
+#include "daybook/base/internal/json_parser.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -37,14 +37,10 @@ absl::Status ErrorOfLeader(PartitionId partition, const absl::Status& error) {
 }
 
 absl::StatusOr<boost::json::object> ParseLeaderMessage(const std::string& message) {
-  boost::json::parse_options options;
-  options.max_depth = kLeaderMessageDepthMax;
-  options.allow_invalid_utf8 = true;
-  boost::system::error_code error;
-  boost::json::value parsed = boost::json::parse(message, error, {}, options);
-  if (!parsed.is_object()) return absl::DataLossError("the message is malformed");
-  daybook::internal::CorrectDoubles(message, parsed);
-  return std::move(parsed.as_object());
+  auto parsed =
+      daybook::internal::ParseJsonDocument(message, {.depth_max = kLeaderMessageDepthMax, .allows_invalid_utf8 = true});
+  if (!parsed || !parsed->is_object()) return absl::DataLossError("the message is malformed");
+  return std::move(parsed->as_object());
 }
 
 }  // namespace

@@ -14,7 +14,7 @@
 #include "absl/strings/strip.h"
 #include "daybook/auth/internal/json_members.h"
 #include "daybook/auth/internal/provider_client.h"
-#include "daybook/auth/internal/strict_json.h"
+#include "daybook/base/internal/json_parser.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/status.h"
 
@@ -22,6 +22,24 @@ namespace daybook::auth::internal {
 namespace {
 
 constexpr char kExtraIssuersFlag[] = "--oidc_extra_issuers_file";
+
+absl::Status JsonErrorAt(absl::string_view text, std::size_t offset, const std::string& cause) {
+  const absl::string_view before = text.substr(0, offset);
+  const absl::string_view line = before.substr(before.rfind('\n') + 1);
+  return absl::InvalidArgumentError(
+      absl::StrCat("line ", std::ranges::count(before, '\n') + 1, ", column ", line.size() + 1, ": ", cause));
+}
+
+absl::Status ExplainJsonError(absl::string_view text, const daybook::internal::JsonError& error) {
+  const absl::string_view before = absl::StripTrailingAsciiWhitespace(text.substr(0, error.offset));
+  const absl::string_view next = text.substr(error.offset, 1);
+  if (error.is_duplicate) return JsonErrorAt(text, error.offset, error.cause + ". Keep only one");
+  if (absl::StartsWith(text, "\xEF\xBB\xBF")) return JsonErrorAt(text, 0, "JSON allows no byte order mark. Remove it");
+  if (next == "/" || next == "#") return JsonErrorAt(text, error.offset, "JSON allows no comment. Remove it");
+  if (absl::EndsWith(before, ",") && (next == "}" || next == "]"))
+    return JsonErrorAt(text, before.size() - 1, "JSON allows no trailing comma. Remove it");
+  return JsonErrorAt(text, error.offset, error.cause + ". Check the quotes, commas and brackets");
+}
 
 std::map<std::string, std::vector<std::string>*> ListSettingsOf(OidcOptions& options) {
   return {{"tenants", &options.tenants},
@@ -188,8 +206,8 @@ absl::Status Trust::Locate(const absl::Status& error) const {
 }
 
 absl::StatusOr<std::vector<Trust>> ParseExtraIssuers(const std::string& text, const OidcOptions& main) {
-  const absl::StatusOr<boost::json::value> document = ParseStrictJson(text);
-  if (!document.ok()) return Annotate(document.status(), kExtraIssuersFlag);
+  const auto document = daybook::internal::ParseJsonDocument(text, {.refuses_duplicates = true});
+  if (!document) return Annotate(ExplainJsonError(text, document.error()), kExtraIssuersFlag);
   if (!document->is_object()) {
     return absl::InvalidArgumentError(absl::StrCat(
         kExtraIssuersFlag, R"( must hold an object, such as {"customers":{"issuer":"https://...","audience":"api"}})"));

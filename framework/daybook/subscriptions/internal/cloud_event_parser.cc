@@ -1,7 +1,6 @@
 // An archive parses its stored records again for every read, so this parser must never become stricter.
 #include <algorithm>
 #include <boost/json/monotonic_resource.hpp>
-#include <boost/json/parse.hpp>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -13,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/json_parser.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -31,31 +31,10 @@ bool IsStandardAttribute(std::string_view name) {
   return std::ranges::count(kNames, name) > 0;
 }
 
-std::optional<boost::json::value> ParseStrictJson(std::string_view text) {
-  namespace json = boost::json;
-  boost::system::error_code error;
-  json::value value =
-      json::parse(text, error, json::make_shared_resource<json::monotonic_resource>(), {.max_depth = 200});
-  return error ? std::nullopt : std::optional(std::move(value));
-}
-
-// JSON's grammar allows half of a surrogate pair, and JavaScript writes it, but Boost refuses it.
-std::optional<boost::json::value> ParseJsonWithLoneSurrogates(std::string_view text) {
-  if (auto value = ParseStrictJson(text)) return value;
-  std::string copy(text);
-  const auto is_surrogate = [text](std::size_t at, std::string_view second_digits) {
-    return at + 6 <= text.size() && text.substr(at, 2) == "\\u" && absl::ascii_tolower(text[at + 2]) == 'd' &&
-           second_digits.find(absl::ascii_tolower(text[at + 3])) != text.npos && absl::ascii_isxdigit(text[at + 4]) &&
-           absl::ascii_isxdigit(text[at + 5]);
-  };
-  for (std::size_t at = text.find('\\'); at != text.npos; at = text.find('\\', at + 2)) {
-    if (is_surrogate(at, "89ab") && is_surrogate(at + 6, "cdef")) {
-      at += 6;
-    } else if (is_surrogate(at, "89abcdef")) {
-      copy.replace(at + 2, 4, "fffd");
-    }
-  }
-  return ParseStrictJson(copy);
+auto ParseProducersJson(std::string_view text) {
+  const auto arena = boost::json::make_shared_resource<boost::json::monotonic_resource>();
+  return daybook::internal::ParseJsonDocument(text,
+                                              {.storage = arena, .depth_max = 200, .allows_lone_surrogates = true});
 }
 
 bool DeclaresJsonData(const PresentedEvent& event) {
@@ -128,7 +107,7 @@ class MemberSplitter {
 // `key` and `text` are the member's JSON texts, and `name` is its decoded name in lower case.
 absl::Status AddStructuredMember(const std::string& name, std::string_view key, std::string_view text,
                                  PresentedEvent& event) {
-  const auto value = ParseJsonWithLoneSurrogates(text);
+  const auto value = ParseProducersJson(text);
   const bool is_string = value && value->is_string();
   const bool is_null = value && value->is_null();
   const std::string_view plain = is_string ? value->get_string() : text;
@@ -163,7 +142,7 @@ absl::Status ParseStructuredEvent(std::string_view text, PresentedEvent& event) 
   if (!members.Consume("{")) return members.Expected("one object");
   do {
     const std::string_view key = members.Next();
-    const auto name = ParseJsonWithLoneSurrogates(key);
+    const auto name = ParseProducersJson(key);
     if (!name || !name->is_string() || !members.Consume(":")) return members.Expected("a name and a colon");
     const std::string_view value = members.Next();
     if (value.empty()) return members.Expected("a complete value");
@@ -171,7 +150,7 @@ absl::Status ParseStructuredEvent(std::string_view text, PresentedEvent& event) 
   } while (members.Consume(","));
   if (!members.Consume("}") || !members.AtEnd()) return members.Expected("the end of the event");
   if (event.data.starts_with('"') && event.is_json && !DeclaresJsonData(event)) {
-    if (const auto value = ParseJsonWithLoneSurrogates(event.data)) event.data = std::string_view(value->get_string());
+    if (const auto value = ParseProducersJson(event.data)) event.data = std::string_view(value->get_string());
     event.is_json = false;
   }
   return absl::OkStatus();
@@ -228,7 +207,7 @@ absl::StatusOr<PresentedEvent> ParseCloudEvent(std::span<const cloudevents::Head
       if (header.value) DAYBOOK_RETURN_IF_ERROR(AddParsedAttribute(AttributeOfHeader(header), *header.value, event));
     }
     event.data = value;
-    event.is_json = !value.empty() && DeclaresJsonData(event) && ParseJsonWithLoneSurrogates(value);
+    event.is_json = !value.empty() && DeclaresJsonData(event) && ParseProducersJson(value);
   } else {
     DAYBOOK_RETURN_IF_ERROR(ParseStructuredEvent(value, event));
   }

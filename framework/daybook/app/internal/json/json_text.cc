@@ -1,12 +1,12 @@
 #include "daybook/app/internal/json/json_text.h"
 
-#include <array>
 #include <boost/json.hpp>
 #include <cstdint>
 #include <cstring>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/internal/json_doubles.h"
+#include "daybook/base/internal/json_parser.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::app {
@@ -14,44 +14,6 @@ namespace daybook::app {
 namespace json = boost::json;
 
 namespace {
-
-constexpr std::size_t kParserStackBytes = 1024;
-
-// Returns the closing quote of a string in valid JSON. An odd number of backslashes escapes a quote.
-std::size_t ClosingQuote(std::string_view text, std::size_t opening) {
-  for (std::size_t quote = text.find('"', opening + 1);; quote = text.find('"', quote + 1)) {
-    if (text[quote - 1] != '\\' || (quote - text.find_last_not_of('\\', quote - 1)) % 2 == 1) return quote;
-  }
-}
-
-// Counts the members of all objects in valid JSON: each has one colon outside of strings.
-std::size_t MembersWritten(std::string_view text) {
-  std::size_t members = 0;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == ':') ++members;
-    if (text[i] == '"') i = ClosingQuote(text, i);
-  }
-  return members;
-}
-
-// What a parsed document holds.
-struct JsonCensus {
-  void Add(const json::value& value) {
-    if (const json::object* object = value.if_object()) {
-      members += object->size();
-      for (const json::key_value_pair& member : *object) {
-        if (!member.value().is_string()) Add(member.value());
-      }
-    } else if (const json::array* array = value.if_array()) {
-      for (const json::value& element : *array) Add(element);
-    } else {
-      has_doubles |= value.is_double();
-    }
-  }
-
-  std::size_t members = 0;
-  bool has_doubles = false;
-};
 
 // Returns how many leading bytes need no escape. It tests eight at a time: subtracting n from an ASCII byte sets its
 // high bit if the byte is less than n.
@@ -91,27 +53,14 @@ std::optional<json::value> ParseJsonIn(const json::storage_ptr& storage, std::st
     malformed.push_back({"", "NOT_JSON", "The body is empty. Send a JSON document."});
     return std::nullopt;
   }
-  alignas(json::value) std::array<unsigned char, kParserStackBytes> stack;
-  json::parser parser({}, {}, stack.data(), stack.size());
-  parser.reset(storage);
-  boost::system::error_code error;
-  // write_some tells how far it came; whatever follows the document but blanks is an error too.
-  const std::size_t read = parser.write_some(text.data(), text.size(), error);
-  if (!error && text.find_first_not_of(" \t\r\n", read) != std::string_view::npos) error = json::error::extra_data;
-  if (error) {
-    malformed.push_back({"", "NOT_JSON", absl::StrCat("Not JSON at byte ", read, ": ", error.message(), ".")});
-    return std::nullopt;
-  }
-  json::value value = parser.release();
-  JsonCensus census;
-  census.Add(value);
-  // The parser keeps the last of several members of one name; which one was meant, nobody knows.
-  if (MembersWritten(text) != census.members) {
+  auto value = daybook::internal::ParseJsonDocument(text, {.storage = storage, .refuses_duplicates = true});
+  if (value) return *std::move(value);
+  if (const auto& error = value.error(); error.is_duplicate) {
     malformed.push_back({"", "DUPLICATE_FIELD", "An object has a duplicate field."});
-    return std::nullopt;
+  } else {
+    malformed.push_back({"", "NOT_JSON", absl::StrCat("Not JSON at byte ", error.offset, ": ", error.cause, ".")});
   }
-  if (census.has_doubles) daybook::internal::CorrectDoubles(text, value);
-  return value;
+  return std::nullopt;
 }
 
 void AppendJsonString(std::string_view text, std::string& out) {

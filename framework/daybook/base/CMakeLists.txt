@@ -7,7 +7,7 @@ daybook_module(base
           internal/peer_secret.cc internal/periodic_task.cc internal/process_limits.cc internal/rate_limiter.cc
           internal/renewed_tls.cc internal/seal.cc internal/secret_file.cc internal/seeded_bugs.cc internal/shape.cc
           internal/text_file.cc internal/tls.cc internal/trace.cc internal/trace_context.cc internal/url.cc
-          internal/uuid_source.cc internal/violations.cc internal/inflater.cc
+          internal/uuid_source.cc internal/violations.cc internal/inflater.cc internal/cause.cc
   HOT hash.cc
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
          absl::flat_hash_map absl::flat_hash_set absl::hash absl::flags

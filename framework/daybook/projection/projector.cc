@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
@@ -405,6 +406,11 @@ bool ProjectionRunner::AnyStopped() const { return impl_->board.AnyFailed(); }
 absl::Status ProjectionRunner::Readiness() const {
   std::vector<std::string> stopped;
   std::vector<std::string> behind;
+  std::string cause;
+  const auto add_stopped = [&](const std::string& prefix, const absl::Status& error) {
+    stopped.push_back(absl::StrCat(prefix, error.message()));
+    if (cause.empty()) cause = daybook::internal::CauseOf(error);
+  };
   const std::vector<ProgressBoard::Row> rows = impl_->board.Rows();
   const std::size_t logs = impl_->sources.size();
   for (std::size_t i = 0; i < impl_->workers.size(); ++i) {
@@ -415,11 +421,11 @@ absl::Status ProjectionRunner::Readiness() const {
     if (impl_->versions.IsIdle(name)) continue;
     if (impl_->rebuilds.HasWrongRows(name)) {
       const internal::RebuildStatus rebuild = impl_->rebuilds.StatusOf(name).value_or(internal::RebuildStatus());
-      if (!rebuild.error.ok()) stopped.push_back(absl::StrCat(name, " cannot be rebuilt: ", rebuild.error.message()));
+      if (!rebuild.error.ok()) add_stopped(name + " cannot be rebuilt: ", rebuild.error);
       behind.push_back(absl::StrCat(name, " is being rebuilt, and is at ", rebuild.position, " of ", rebuild.log_end));
     } else if (!row.error.ok()) {
       const std::string reason = ReasonOf(row.error);
-      stopped.push_back(absl::StrCat(name, ": ", reason, reason.empty() ? "" : ": ", row.error.message()));
+      add_stopped(absl::StrCat(name, ": ", reason, reason.empty() ? "" : ": "), row.error);
     } else if (!row.caught_up && !impl_->was_ready[i]) {
       std::string why = row.started ? absl::StrCat(name, " is at ", row.position.value(), " of ", row.start_end.value())
                                     : absl::StrCat(name, " has not started");
@@ -430,7 +436,9 @@ absl::Status ProjectionRunner::Readiness() const {
       behind.push_back(absl::StrCat(name, ": ", stall.message()));
     }
   }
-  if (!stopped.empty()) return absl::FailedPreconditionError(absl::StrJoin(stopped, "; "));
+  if (!stopped.empty()) {
+    return daybook::internal::WithCause(absl::FailedPreconditionError(absl::StrJoin(stopped, "; ")), cause);
+  }
   if (!behind.empty()) return absl::UnavailableError(absl::StrJoin(behind, "; "));
   return absl::OkStatus();
 }

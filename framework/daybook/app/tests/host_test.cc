@@ -8,6 +8,7 @@
 #include "daybook/app/internal/core_count.h"
 #include "daybook/app/internal/host_access.h"
 #include "daybook/app/internal/status_registry.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/host/internal/restart_watch.h"
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/temporary_directory.h"
@@ -65,10 +66,12 @@ TEST(HostTest, OnlyItsOwnFullDiskAsksForARestart) {
     health.Set(check, error);
     return !internal::CheckRestartAfterFullDisk(health, directory.path(), {}).ok();
   };
-  EXPECT_TRUE(restarts("partition", absl::UnavailableError("No space left on device")));
-  EXPECT_TRUE(restarts("read_models", absl::FailedPreconditionError("list.v1: Disk quota exceeded")));
-  EXPECT_FALSE(restarts("partition", absl::UnavailableError("Input/output error")));
-  EXPECT_FALSE(restarts("follows", absl::UnavailableError("the connector: No space left on device")));
+  const auto failed = [](int number) { return daybook::internal::WithErrno(absl::UnavailableError("failed"), number); };
+  EXPECT_TRUE(restarts("partition", failed(ENOSPC)));
+  EXPECT_TRUE(restarts("read_models", failed(EDQUOT)));
+  EXPECT_FALSE(restarts("partition", failed(EIO)));
+  EXPECT_FALSE(restarts("follows", failed(ENOSPC)));
+  EXPECT_FALSE(restarts("cluster", absl::UnavailableError("another instance: No space left on device")));
 }
 
 TEST(HostTest, AutomaticHttpThreadsAreHalfOfTheUsableCores) {

@@ -15,6 +15,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
@@ -106,7 +107,7 @@ absl::Status ReplaceFile(const std::string& path, std::string_view bytes) {
       std::rename(temporary.c_str(), path.c_str()) == 0 && WriteAndSync(folder, O_RDONLY | O_DIRECTORY, "")) {
     return absl::OkStatus();
   }
-  return absl::ErrnoToStatus(errno, path + " cannot be written");
+  return WithErrno(absl::ErrnoToStatus(errno, path + " cannot be written"), errno);
 }
 
 std::string_view StripLeadingBlanks(std::string_view text) {

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/new_topic.h"
@@ -14,6 +15,7 @@ absl::Status EnsureTopics(Admin& admin, std::span<const TopicSpec> specs, absl::
   std::vector<std::string> under_replicated;
   std::vector<TopicSpec> existing;
   absl::StatusCode code = absl::StatusCode::kFailedPrecondition;
+  std::string_view why;
   for (const TopicSpec& spec : specs) {
     absl::StatusOr<TopicSpec> present = admin.DescribeTopic(spec.topic, timeout);
     if (absl::IsNotFound(present.status())) {
@@ -33,11 +35,12 @@ absl::Status EnsureTopics(Admin& admin, std::span<const TopicSpec> specs, absl::
     }
     existing.push_back(*present);
     internal::AppendDifferences(spec.config, *present, problems);
+    if (internal::HasShortRetention(spec.config, *present)) why = daybook::internal::cause::kShortRetention;
     if (const int wanted = spec.replication == 0 ? 3 : spec.replication; present->replication < wanted) {
       under_replicated.push_back(absl::StrCat(spec.topic, " has ", present->replication, " of ", wanted));
     }
   }
-  if (!problems.empty()) return absl::Status(code, absl::StrJoin(problems, "; "));
+  if (!problems.empty()) return daybook::internal::WithCause(absl::Status(code, absl::StrJoin(problems, "; ")), why);
   for (const TopicSpec& topic : existing) internal::WarnOfUncleanElection(topic);
   if (!under_replicated.empty()) {  // only on success, so that a caller that retries warns once
     Log(LogLevel::kWarning,

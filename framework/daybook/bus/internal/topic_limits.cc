@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/size_limit.h"
 #include "daybook/base/reason.h"
 #include "daybook/bus/internal/topic_setup.h"
@@ -22,11 +22,12 @@ constexpr std::size_t kCautiousBatchBytes = std::size_t{16} << 10;  // for a top
 constexpr std::size_t kRecordFramingBytes = 100;
 constexpr std::size_t kHeaderFramingBytes = 4;
 
-// The error of a transaction has its cause only as text.
+namespace cause = daybook::internal::cause;
+
 bool IsRecordRefusal(const absl::Status& failed) {
   if (!absl::IsAborted(failed)) return absl::IsInvalidArgument(failed);
-  return absl::StrContains(failed.message(), "_TOO_LARGE") || absl::StrContains(failed.message(), "INVALID_RECORD") ||
-         absl::StrContains(failed.message(), "INVALID_TIMESTAMP");
+  const std::string why = daybook::internal::CauseOf(failed);
+  return why == cause::kRecordTooLarge || why == cause::kInvalidRecord || why == cause::kInvalidTimestamp;
 }
 
 absl::Status RecordRefused(const std::string& cause_and_step) {
@@ -84,9 +85,9 @@ absl::Status TopicLimits::Explain(const absl::Status& failed, Position published
                                       DescribeLowLimit(topic.name, *topic.limit, topic.largest_bytes)));
   }
   const char* step = "Correct the topic's setting that refuses it. The brokers' log names the cause";
-  if (absl::StrContains(failed.message(), "_TOO_LARGE")) {
+  if (const std::string why = daybook::internal::CauseOf(failed); why == cause::kRecordTooLarge) {
     step = "Smaller batches are tried next. If this error stays, raise the topic's max.message.bytes and segment.bytes";
-  } else if (absl::StrContains(failed.message(), "INVALID_TIMESTAMP")) {
+  } else if (why == cause::kInvalidTimestamp) {
     step = "Correct the clock of this machine or of the brokers, or widen the topic's message.timestamp limits";
   }
   return RecordRefused(absl::StrCat(failed.message(), ". ", step));

@@ -52,6 +52,11 @@ void AppendDifferences(const std::map<std::string, std::string>& wanted, const T
   }
 }
 
+bool HasShortRetention(const std::map<std::string, std::string>& wanted, const TopicSpec& present) {
+  const auto found = wanted.find("retention.ms");
+  return found != wanted.end() && !IsAtLeastAsSafe(found->first, ValueInEffect(present, found->first), found->second);
+}
+
 std::optional<std::size_t> RecordLimitOf(const TopicSpec& topic) {
   std::size_t limit = 0;
   return absl::SimpleAtoi(ValueInEffect(topic, kMaxMessageBytes), &limit) ? std::optional(limit) : std::nullopt;

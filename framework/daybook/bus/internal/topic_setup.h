@@ -26,6 +26,9 @@ std::string ValueInEffect(const TopicSpec& topic, const std::string& name);
 void AppendDifferences(const std::map<std::string, std::string>& wanted, const TopicSpec& present,
                        std::vector<std::string>& differences);
 
+// Whether retention.ms is among those differences.
+bool HasShortRetention(const std::map<std::string, std::string>& wanted, const TopicSpec& present);
+
 // Kafka's default for max.message.bytes.
 inline constexpr std::size_t kDefaultTopicLimitBytes = 1'048'588;
 

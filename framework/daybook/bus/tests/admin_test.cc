@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "daybook/base/internal/cause.h"
 #include "daybook/bus/internal/kept_topic.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
 
@@ -115,6 +116,8 @@ TEST(EnsureTopicsTest, ComparesTheValuesInEffectAndAcceptsSaferOnes) {
   EXPECT_EQ(compare("retention.ms", "1000", "-1"), absl::OkStatus());
   EXPECT_EQ(compare("min.insync.replicas", "2", "3"), absl::OkStatus());
   EXPECT_EQ(compare("retention.ms", "-1", "604800000").message(), "events has retention.ms=604800000, not -1");
+  EXPECT_EQ(daybook::internal::CauseOf(compare("retention.ms", "-1", "1")), daybook::internal::cause::kShortRetention);
+  EXPECT_EQ(daybook::internal::CauseOf(compare("retention.bytes", "-1", "1")), "");
   EXPECT_FALSE(compare("cleanup.policy", "compact", "compact,delete").ok());
   EXPECT_FALSE(compare("max.message.bytes", "1000", "999").ok());
 }

@@ -10,6 +10,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -51,7 +52,8 @@ bool IsResending(const std::vector<LiveGatewayStatus::Instance>& instances) {
 // What an operator can do about it.
 absl::Status WithNextStep(const absl::Status& stopped) {
   if (!absl::IsResourceExhausted(stopped)) return stopped;
-  return absl::Status(stopped.code(), absl::StrCat(stopped.message(), ". Make room, then restart this process"));
+  const absl::Status advised(stopped.code(), absl::StrCat(stopped.message(), ". Make room, then restart this process"));
+  return daybook::internal::WithCause(advised, daybook::internal::CauseOf(stopped));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/log.h"
 #include "daybook/base/strings.h"
 #include "daybook/cdc/internal/json_text.h"
@@ -132,21 +133,25 @@ void DeadLetters::AddCommand(const Command& command, const absl::Status& why, Ti
 }
 
 absl::Status DeadLetters::Sync() {
+  const auto failed = [this](const char* what) {
+    const int number = errno;
+    return daybook::internal::WithErrno(absl::ErrnoToStatus(number, what + path_), number);
+  };
   if (lines_.empty()) return absl::OkStatus();
   if (file_ < 0) {
     std::error_code error;
     store::internal::CreatePrivateFolders(directory_, error);
     if (error) return absl::UnavailableError(absl::StrCat("cannot create ", directory_, ": ", error.message()));
     file_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
-    if (file_ < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot open ", path_));
+    if (file_ < 0) return failed("cannot open ");
   }
   while (!lines_.empty()) {
     const ssize_t written = ::write(file_, lines_.data(), lines_.size());
     if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path_));
+    if (written < 0) return failed("cannot write ");
     lines_.erase(0, static_cast<std::size_t>(written));
   }
-  if (::fdatasync(file_) != 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot sync ", path_));
+  if (::fdatasync(file_) != 0) return failed("cannot sync ");
   return absl::OkStatus();
 }
 

@@ -89,11 +89,9 @@ absl::StatusOr<std::unique_ptr<Follower>> Follower::Open(const FollowerOptions& 
 
 absl::Status Follower::CannotContinue(const absl::Status& why, const std::string& journal) {
   if (!absl::IsFailedPrecondition(why)) return Annotate(why, absl::StrCat("journal ", journal));
-  // The consumer's own advice is for programmers.
-  const absl::string_view finding = why.message().substr(0, why.message().find("; decide what"));
-  return WithReason(absl::FailedPreconditionError(absl::StrCat("the journal ", journal,
-                                                               " is not the one that was replicated here: ", finding,
-                                                               ". ", internal::AdviceOnMismatch())),
+  return WithReason(absl::FailedPreconditionError(absl::StrCat(
+                        "the journal ", journal, " is not the one that was replicated here: ", why.message(), ". ",
+                        internal::AdviceOnMismatch())),
                     ReasonOf(why));
 }
 

@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <map>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/reason.h"
@@ -35,7 +34,7 @@ absl::Status CheckJournalSettings(const bus::TopicSpec& topic, absl::Duration re
   if (differences.empty()) return absl::OkStatus();
   std::string text =
       absl::StrCat(absl::StrJoin(differences, "; "), ". Correct the topic's settings, or the journal can lose records");
-  if (absl::StrContains(text, "retention.ms=")) {
+  if (bus::internal::HasShortRetention(wanted, topic)) {
     absl::StrAppend(&text, ". If its retention is intended, set --cluster_retention to it. Otherwise run: ",
                     bus::internal::AlterCommand(topic.topic, bus::internal::RetentionConfig(retention)));
   }

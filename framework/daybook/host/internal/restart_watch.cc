@@ -4,15 +4,14 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -25,23 +24,19 @@ constexpr int kFindingsForRestart = 5;
 constexpr std::uintmax_t kAmpleFreeBytes = std::uintmax_t{1} << 30U;
 constexpr std::uintmax_t kTrialFileBytesMax = std::uintmax_t{64} << 20U;
 
-// A store repeats its first error as text, so the code is gone.
-bool NamesFullDisk(const absl::Status& status) {
-  return absl::StrContains(status.message(), std::generic_category().message(ENOSPC)) ||
-         absl::StrContains(status.message(), std::generic_category().message(EDQUOT));
+bool IsFullDisk(const absl::Status& status) {
+  return daybook::internal::CauseOf(status) == daybook::internal::cause::kDiskFull;
 }
 
-// Other checks can quote the error of another machine.
-bool ReportsOwnDisk(const observe::Health::Line& check) {
-  return check.name == "partition" || check.name == "cluster" ||
-         (check.name == "read_models" && absl::IsFailedPrecondition(check.status)) ||
-         (check.name == "gateway" && absl::IsResourceExhausted(check.status));
+// Only these checks report the service's own stores.
+bool ReportsStore(const observe::Health::Line& check) {
+  return check.name == "partition" || check.name == "cluster" || check.name == "read_models" || check.name == "gateway";
 }
 
 absl::Status FindFullDiskError(const observe::Health& health, const std::vector<store::OpenStore>& stores) {
   bool is_ready = true;
   for (const observe::Health::Line& check : health.Report()) {
-    if (ReportsOwnDisk(check) && NamesFullDisk(check.status)) return check.status;
+    if (ReportsStore(check) && IsFullDisk(check.status)) return check.status;
     is_ready = is_ready && check.status.ok();
   }
   if (is_ready) return absl::OkStatus();
@@ -50,7 +45,7 @@ absl::Status FindFullDiskError(const observe::Health& health, const std::vector<
     absl::Status writable = one.events != nullptr
                                 ? one.events->health()
                                 : one.rows->Write(store::WriteBatch(), store::Durability::kReplayable);
-    if (NamesFullDisk(writable)) return writable;
+    if (IsFullDisk(writable)) return writable;
   }
   return absl::OkStatus();
 }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/environment.h"
 #include "daybook/base/internal/peer_secret.h"
 #include "daybook/base/internal/secret_file.h"
@@ -76,7 +77,7 @@ absl::Status ExplainAdminFailure(const std::string& address, const absl::Status&
   if (FailureReason(error) == "TLS_FAILED")
     return with(". Use a host name that its certificate has, and name a private CA in DAYBOOK_CA_FILE");
   // A TLS server accepts the connection, and closes it at the first plain bytes.
-  const bool was_cut_off = absl::StrContains(error.message(), "read: ");
+  const bool was_cut_off = daybook::internal::CauseOf(error) == daybook::internal::cause::kReadFailed;
   if (!was_cut_off || absl::StartsWithIgnoreCase(address, "https:")) return error;
   return with(". If it uses TLS, write its address as https://HOST:PORT");
 }

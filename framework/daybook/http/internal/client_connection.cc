@@ -17,6 +17,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/cause.h"
+#include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::http::internal {
@@ -241,7 +243,8 @@ void ClientConnection::OnRead(const boost::system::error_code& error, std::size_
     parser_->put_eof(incomplete);
     if (!incomplete && parser_->is_done()) return OnAnswer();
   }
-  Fail(absl::UnavailableError(absl::StrCat("read: ", error.message())));
+  Fail(daybook::internal::WithCause(absl::UnavailableError(absl::StrCat("read: ", error.message())),
+                                    daybook::internal::cause::kReadFailed));
 }
 
 bool ClientConnection::Parse() {
@@ -307,9 +310,8 @@ void ClientConnection::Fail(const absl::Status& error) {
   const bool stale = reused_ && !received_ && absl::IsUnavailable(error);
   Close();
   if (call == nullptr) return;
-  const std::string way = proxy_ == nullptr ? "" : absl::StrCat("through the proxy ", proxy_->address, ": ");
-  absl::Status named(error.code(), absl::StrCat(pool_.options().address, ": ", way, error.message()));
-  if (const auto mark = error.GetPayload(kTlsRefusedPayload)) named.SetPayload(kTlsRefusedPayload, *mark);
+  const std::string way = proxy_ == nullptr ? "" : absl::StrCat(": through the proxy ", proxy_->address);
+  const absl::Status named = Annotate(error, pool_.options().address + way);
   if (stale) return pool_.RetryOrFinish(call, named);
   pool_.Finish(call, named);
 }

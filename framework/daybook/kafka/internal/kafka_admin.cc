@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/size_limit.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
@@ -103,7 +104,7 @@ absl::Status KafkaAdmin::CreateTopic(const TopicSpec& given, absl::Duration time
   absl::Status created;
   for (int copies = 3; copies > 0; --copies) {
     created = CreateTopic(spec, copies, deadline - MonotonicNow());
-    if (!absl::StrContains(created.message(), rd_kafka_err2name(RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR))) break;
+    if (daybook::internal::CauseOf(created) != daybook::internal::cause::kTooFewBrokers) break;
   }
   return created;
 }

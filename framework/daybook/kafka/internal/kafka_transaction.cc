@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -87,10 +88,9 @@ absl::Status KafkaTransactionalProducer::FatalStatus(std::string_view what) cons
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return absl::OkStatus();
   const bool fenced = error == RD_KAFKA_RESP_ERR__FENCED || error == RD_KAFKA_RESP_ERR_PRODUCER_FENCED ||
                       error == RD_KAFKA_RESP_ERR_INVALID_PRODUCER_EPOCH;
-  const std::string text = absl::StrCat(ToAbsl(what), ": ", why.data(), " (", rd_kafka_err2name(error), ")");
-  return fenced ? WithReason(absl::FailedPreconditionError(text), "PRODUCER_FENCED")
-                : WithReason(WithRight(absl::InternalError(text), "Write", "transactional id " + options_.id),
-                             "PRODUCER_FATAL");
+  const absl::Status fatal = WithRight(RdStatus(error, what, why.data()), "Write", "transactional id " + options_.id);
+  return fenced ? WithReason(absl::FailedPreconditionError(fatal.message()), "PRODUCER_FENCED")
+                : WithReason(absl::InternalError(fatal.message()), "PRODUCER_FATAL");
 }
 
 absl::Status KafkaTransactionalProducer::Judge(rd_kafka_error_t* error, std::string_view what) {
@@ -193,7 +193,9 @@ absl::Status KafkaTransactionalProducer::Flush(absl::Duration timeout) {
       undelivered_ = WithRight(RdStatus(rd_kafka_error_code(cause.get()), ToStd(undelivered_.message())), "Write",
                                "every topic of the transaction");
     }
-    return WithReason(absl::AbortedError(absl::StrCat(what, ": ", undelivered_.message())), "TRANSACTION_ABORT");
+    const absl::Status aborted = absl::AbortedError(absl::StrCat(what, ": ", undelivered_.message()));
+    return WithReason(daybook::internal::WithCause(aborted, daybook::internal::CauseOf(undelivered_)),
+                      "TRANSACTION_ABORT");
   }
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return absl::OkStatus();
   return WithReason(absl::UnavailableError(RdStatus(error, what).message()), "TRANSACTION_RETRY");

@@ -5,9 +5,9 @@
 #include <limits>
 #include <string>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -67,6 +67,27 @@ absl::StatusCode CodeOf(rd_kafka_resp_err_t error) {
   }
 }
 
+std::string_view CauseOfCode(rd_kafka_resp_err_t error) {
+  switch (error) {
+    case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
+    case RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED:
+    case RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED:
+    case RD_KAFKA_RESP_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
+      return daybook::internal::cause::kUnauthorized;
+    case RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE:
+    case RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE:
+      return daybook::internal::cause::kRecordTooLarge;
+    case RD_KAFKA_RESP_ERR_INVALID_RECORD:
+      return daybook::internal::cause::kInvalidRecord;
+    case RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP:
+      return daybook::internal::cause::kInvalidTimestamp;
+    case RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR:
+      return daybook::internal::cause::kTooFewBrokers;
+    default:
+      return "";
+  }
+}
+
 bool IsFenced(rd_kafka_resp_err_t error) {
   return error == RD_KAFKA_RESP_ERR__FENCED || error == RD_KAFKA_RESP_ERR_PRODUCER_FENCED ||
          error == RD_KAFKA_RESP_ERR_INVALID_PRODUCER_EPOCH;
@@ -77,7 +98,8 @@ bool IsFenced(rd_kafka_resp_err_t error) {
 absl::Status RdStatus(rd_kafka_resp_err_t error, std::string_view what, std::string_view detail) {
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return absl::OkStatus();
   const std::string text(detail.empty() ? std::string_view(rd_kafka_err2str(error)) : detail);
-  return absl::Status(CodeOf(error), absl::StrCat(ToAbsl(what), ": ", text, " (", rd_kafka_err2name(error), ")"));
+  const absl::Status status(CodeOf(error), absl::StrCat(ToAbsl(what), ": ", text, " (", rd_kafka_err2name(error), ")"));
+  return daybook::internal::WithCause(status, CauseOfCode(error));
 }
 
 bool IsPurged(rd_kafka_resp_err_t error) {
@@ -85,7 +107,7 @@ bool IsPurged(rd_kafka_resp_err_t error) {
 }
 
 absl::Status WithRight(const absl::Status& status, std::string_view operation, std::string_view resource) {
-  if (!absl::StrContains(status.message(), "_AUTHORIZATION_FAILED")) return status;
+  if (daybook::internal::CauseOf(status) != daybook::internal::cause::kUnauthorized) return status;
   return Annotate(status, absl::StrCat("this process needs the right ", ToAbsl(operation), " on ", ToAbsl(resource)));
 }
 
@@ -99,7 +121,9 @@ absl::Status TransactionStatus(const rd_kafka_error_t* error, std::string_view w
                           : WithReason(absl::InternalError(text), "PRODUCER_FATAL");
   }
   if (IsFenced(code)) return WithReason(absl::FailedPreconditionError(text), "PRODUCER_FENCED");
-  if (rd_kafka_error_txn_requires_abort(error) != 0) return WithReason(absl::AbortedError(text), "TRANSACTION_ABORT");
+  if (rd_kafka_error_txn_requires_abort(error) != 0) {
+    return WithReason(daybook::internal::WithCause(absl::AbortedError(text), CauseOfCode(code)), "TRANSACTION_ABORT");
+  }
   if (rd_kafka_error_is_retriable(error) != 0 || code == RD_KAFKA_RESP_ERR__TIMED_OUT) {
     return WithReason(absl::UnavailableError(text), "TRANSACTION_RETRY");
   }

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/internal/wait.h"
@@ -572,6 +573,7 @@ void Committer::Poison(const absl::Status& cause) {
                      "partition ", options_.partition.value(), " is poisoned by a failed commit (", cause.ToString(),
                      "). Whether the command took effect is known only after it is opened again")),
                  "PARTITION_POISONED");
+  poisoned_ = daybook::internal::WithCause(poisoned_, daybook::internal::CauseOf(cause));
   decider_wakeup_.Signal();
 }
 

@@ -1,9 +1,12 @@
 #include "daybook/store/rocks/internal/rocks_status.h"
 
 #include <array>
+#include <cerrno>
 #include <cstdio>
+#include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/log.h"
 #include "daybook/base/strings.h"
 
@@ -13,7 +16,11 @@ absl::Status FromRocks(const rocksdb::Status& status, std::string_view place) {
   if (status.ok()) return absl::OkStatus();
   const std::string message = absl::StrCat(ToAbsl(place), ": ", status.ToString());
   if (status.IsCorruption()) return absl::DataLossError(message);
-  if (status.IsNoSpace()) return absl::ResourceExhaustedError(message);
+  if (status.IsNoSpace()) return daybook::internal::WithErrno(absl::ResourceExhaustedError(message), ENOSPC);
+  // RocksDB has no code for an exhausted quota.
+  if (status.IsIOError() && status.ToString().contains(std::generic_category().message(EDQUOT))) {
+    return daybook::internal::WithErrno(absl::UnavailableError(message), EDQUOT);
+  }
   if (status.IsNotFound()) return absl::NotFoundError(message);
   if (status.IsIOError() || status.IsBusy() || status.IsTryAgain() || status.IsTimedOut() || status.IsAborted() ||
       status.IsShutdownInProgress()) {
@@ -41,9 +48,10 @@ absl::Status Poison::Check() const {
   if (!set_.load(std::memory_order_acquire)) return absl::OkStatus();
   absl::MutexLock lock(&mu_);
   if (damage_ != nullptr && damage_->is_replica() && IsDamage(first_)) return damage_->Report(first_);
-  return absl::UnavailableError(
+  const absl::Status refusal = absl::UnavailableError(
       absl::StrCat(path_, ": a write has failed, and writes are refused until the store is opened again. ",
                    "The first error was: ", first_.ToString()));
+  return daybook::internal::WithCause(refusal, daybook::internal::CauseOf(first_));
 }
 
 void Poison::Set(const absl::Status& error) {

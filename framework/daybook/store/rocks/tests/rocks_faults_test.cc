@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/tests/files.h"
 #include "daybook/store/rocks/internal/committed_mark.h"
 #include "daybook/store/rocks/internal/format.h"
@@ -208,6 +209,7 @@ TEST(RocksFaultsTest, AFullDiskAtAnyWriteLosesNothing) {
     EXPECT_EQ(failed.code(), absl::StatusCode::kResourceExhausted) << failed;
     rig.faults().SetSpaceLeft(std::nullopt);
     EXPECT_EQ(rig.Append(acked + 1, acked + 1).code(), absl::StatusCode::kUnavailable) << "poisoned until reopened";
+    EXPECT_EQ(daybook::internal::CauseOf(rig.store().health()), daybook::internal::cause::kDiskFull);
     if (space % 2 == 0) rig.CutPower(Unsynced::kTorn, space);
     const absl::Status opened = rig.Open();
     ASSERT_TRUE(opened.ok()) << opened << " with space " << space;

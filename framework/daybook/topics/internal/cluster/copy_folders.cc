@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/internal/data_directory.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/data_layout.h"
@@ -41,7 +42,8 @@ absl::StatusOr<fs::path> FolderOf(const CopyFoldersOptions& options, PartitionId
 
 absl::Status FolderError(const fs::path& path, const char* action, const std::error_code& error) {
   if (!error) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat(path.string(), " cannot be ", action, ": ", error.message()));
+  return daybook::internal::WithErrno(
+      absl::UnavailableError(absl::StrCat(path.string(), " cannot be ", action, ": ", error.message())), error.value());
 }
 
 absl::Status SyncEntry(const fs::path& path) {
@@ -82,7 +84,7 @@ absl::StatusOr<std::unique_ptr<store::EventStore>> OpenCopyIn(const CopyFoldersO
                                                               const fs::path& folder) {
   std::error_code error;
   store::internal::CreatePrivateFolders(folder.parent_path(), error);
-  if (error) return absl::UnavailableError(absl::StrCat(folder.string(), " cannot be created: ", error.message()));
+  DAYBOOK_RETURN_IF_ERROR(FolderError(folder, "created", error));
   store::RocksEventStoreOptions log;
   log.path = folder.string();
   log.partition = partition;

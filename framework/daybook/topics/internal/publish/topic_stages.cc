@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/internal/backoff.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
@@ -49,7 +49,8 @@ absl::Status EnsureServiceTopics(bus::Admin& admin, const std::vector<bus::Topic
     DAYBOOK_RETURN_IF_ERROR(bus::internal::CreateMissingTopics(admin, specs, kCreateTopicsTimeout));
   }
   const absl::Status ensured = bus::EnsureTopics(admin, required, kCreateTopicsTimeout);
-  if (absl::IsFailedPrecondition(ensured) && absl::StrContains(ensured.message(), "retention.ms=")) {
+  if (absl::IsFailedPrecondition(ensured) &&
+      daybook::internal::CauseOf(ensured) == daybook::internal::cause::kShortRetention) {
     return absl::FailedPreconditionError(
         absl::StrCat(ensured.message(), ". If that is intended, set --events_retention or --dead_letter_retention"));
   }

@@ -55,16 +55,12 @@ std::optional<absl::Duration> RetryAfter(const ClientResponse& response, absl::D
 // end refused the handshake, NO_ANSWER_IN_TIME after the request's timeout, and otherwise NO_ANSWER.
 std::string_view FailureReason(const absl::Status& error);
 
-// When a client uses the proxy that the environment names in http_proxy or https_proxy. It never does for loopback
+// Whether a client uses the proxy that the environment names in http_proxy or https_proxy. It never does for loopback
 // addresses, or for the hosts in no_proxy.
-enum class ProxyUse {
-  kNever,
-  kIfUnreachable,  // when a direct connection fails
-  kAlways,
-};
+enum class ProxyUse { kNever, kAlways };
 
-// kAlways if the program runs with --outbound_proxy, else `otherwise`.
-ProxyUse ConfiguredProxyUse(ProxyUse otherwise = ProxyUse::kNever);
+// kAlways if the program runs with --outbound_proxy, else kNever.
+ProxyUse ConfiguredProxyUse();
 
 // Whom to trust, and who this client is. The other end's certificate is always checked, its name too.
 struct ClientTls {

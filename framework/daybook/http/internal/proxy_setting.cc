@@ -6,8 +6,6 @@ DAYBOOK_DECLARE_FLAG(bool, outbound_proxy);
 
 namespace daybook::http {
 
-ProxyUse ConfiguredProxyUse(ProxyUse otherwise) {
-  return FlagValue(FLAGS_outbound_proxy) ? ProxyUse::kAlways : otherwise;
-}
+ProxyUse ConfiguredProxyUse() { return FlagValue(FLAGS_outbound_proxy) ? ProxyUse::kAlways : ProxyUse::kNever; }
 
 }  // namespace daybook::http

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "daybook/app/internal/access/operator_gate.h"
 #include "daybook/app/internal/build_id.h"
 #include "daybook/app/internal/listeners.h"
 #include "daybook/base/status.h"
@@ -19,17 +18,9 @@ observe::AdminEndpoints EndpointsOf(observe::BuildInfo build, const observe::Hea
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::Start(const std::string& address, observe::BuildInfo build,
-                                                                const observe::Health& health,
+absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::Start(const http::ServerOptions& options,
+                                                                observe::BuildInfo build, const observe::Health& health,
                                                                 observe::Metrics& metrics, http::Router more) {
-  internal::GuardAdminPages({}, more);
-  return StartWith({.address = address}, std::move(build), health, metrics, std::move(more));
-}
-
-absl::StatusOr<std::unique_ptr<AdminServer>> AdminServer::StartWith(const http::ServerOptions& options,
-                                                                    observe::BuildInfo build,
-                                                                    const observe::Health& health,
-                                                                    observe::Metrics& metrics, http::Router more) {
   std::unique_ptr<AdminServer> admin(new AdminServer(EndpointsOf(std::move(build), health, metrics)));
   http::AddPages(admin->pages_.endpoints(), more);
   http::ServerOptions for_operators = options;

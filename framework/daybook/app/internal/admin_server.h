@@ -18,24 +18,15 @@ namespace daybook::app {
 // Serves a program's admin address: /livez, /readyz, /metrics, /version (daybook/observe/internal/admin_endpoints.h)
 // and the endpoints that the program adds.
 //
-//   http::Router more;
-//   more.Add(http::Method::kGet, "/status", …);
-//   DAYBOOK_ASSIGN_OR_RETURN(auto admin, AdminServer::Start(settings.admin_address, {"beneficiary-x", "0.1.0", ""},
-//                                                           health, metrics, std::move(more)));
-//
 // Thread safety: call Start and the destructor from one thread. `health` and `metrics` must outlive it.
 class AdminServer {
  public:
-  // Starts the server, which is listening when this returns, and adds the OS process's figures to the metrics. It
-  // serves `more` only over loopback. kFailedPrecondition: the address is in use.
-  static absl::StatusOr<std::unique_ptr<AdminServer>> Start(const std::string& address, observe::BuildInfo build,
-                                                            const observe::Health& health, observe::Metrics& metrics,
-                                                            http::Router more = {});
-  // Like Start, with further options of the server, such as TLS. The caller must have protected `more`.
-  static absl::StatusOr<std::unique_ptr<AdminServer>> StartWith(const http::ServerOptions& options,
-                                                                observe::BuildInfo build, const observe::Health& health,
-                                                                observe::Metrics& metrics, http::Router more);
-  // Like StartWith, but continues on the port and the connections of `earlier`. That must outlive the result, and may
+  // Starts the server, which is listening when this returns, and adds the OS process's figures to the metrics. The
+  // caller must have protected `more`. kFailedPrecondition: the address is in use.
+  static absl::StatusOr<std::unique_ptr<AdminServer>> Start(const http::ServerOptions& options,
+                                                            observe::BuildInfo build, const observe::Health& health,
+                                                            observe::Metrics& metrics, http::Router more);
+  // Like Start, but continues on the port and the connections of `earlier`. That must outlive the result, and may
   // only be destroyed from then on.
   static absl::StatusOr<std::unique_ptr<AdminServer>> TakeOver(AdminServer& earlier, observe::BuildInfo build,
                                                                const observe::Health& health, observe::Metrics& metrics,

@@ -100,8 +100,6 @@ bool Has(const std::vector<Revision>& revisions, Revision revision) {
 
 }  // namespace
 
-std::string EntityTag(Revision revision) { return TaggedRevision{revision}.Encode(); }
-
 std::string EntityTag(Revision revision, std::string_view model, std::uint64_t first) {
   return TaggedRevision{revision}.Encode(model, first);
 }

@@ -13,11 +13,9 @@
 
 namespace daybook::app {
 
-// Returns the entity tag of a revision, including its quotes: "7".
-std::string EntityTag(Revision revision);
-// Returns the entity tag of a response from a read model. From the model's second version on, the tag includes the
-// version, such as "7.v2" for directory.v2, so that responses of different versions never share a tag. `first` is the
-// version that has no suffix.
+// Returns the entity tag of a response from a read model, with its quotes: "7". From the model's second version on, it
+// includes the version, such as "7.v2" for directory.v2, so that responses of different versions never share a tag.
+// `first` is the version that has no suffix.
 std::string EntityTag(Revision revision, std::string_view model, std::uint64_t first = 1);
 
 // The contents of an entity tag. A change made after a restore has its timeline in the tag: "7.t1f00ba5e2" (history.h).

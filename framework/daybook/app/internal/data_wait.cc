@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <optional>
 #include <system_error>
 
 #include "absl/status/statusor.h"
@@ -78,7 +77,7 @@ absl::StatusOr<bool> Wait(internal::StartupProbes& probes, const DataWait& wait,
                           Turn& turn) {
   const auto check = [&]() -> absl::Status {
     DAYBOOK_RETURN_IF_ERROR(turn.Take(wait.data_dir));
-    return wait.check ? wait.check(wait.data_dir) : CheckStoresAreFree(wait.data_dir);
+    return CheckStoresAreFree(wait.data_dir);
   };
   absl::Status free = check();
   if (free.ok()) return true;
@@ -113,16 +112,6 @@ absl::Status CheckStoresAreFree(const std::string& data_dir) {
   }
   if (!error || error == std::errc::no_such_file_or_directory) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat(data_dir, ": cannot be read: ", error.message()));
-}
-
-absl::Status WhenDataIsFree(const observe::BuildInfo& build, const DataWait& wait, observe::ShutdownSignal& shutdown,
-                            absl::FunctionRef<absl::Status()> serve) {
-  std::optional<internal::StartupProbes> probes(build);
-  probes->health().Set("starting", absl::UnavailableError("the process is starting"));
-  return internal::WhenDataIsFree(*probes, wait, shutdown, [&] {
-    probes.reset();  // `serve` binds the address itself
-    return serve();
-  });
 }
 
 absl::Status internal::WhenDataIsFree(StartupProbes& probes, const DataWait& wait, observe::ShutdownSignal& shutdown,

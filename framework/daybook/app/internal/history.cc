@@ -195,11 +195,6 @@ std::string History::TagOf(std::span<const StreamId> streams, Revision revision,
   return TaggedRevision{revision, latest.value_or(current)}.Encode(model, first);
 }
 
-Preconditions History::WithoutLostTags(Preconditions conditions, const StreamId& stream) const {
-  RemoveTagsUnless([&](const TaggedRevision& tag) { return impl_->Holds(stream, tag).value_or(false); }, conditions);
-  return conditions;
-}
-
 absl::StatusOr<Preconditions> History::ResolveTags(Preconditions conditions, const StreamId& stream) const {
   absl::Status failure;
   const auto is_held = [&](const TaggedRevision& tag) {

@@ -34,9 +34,6 @@ namespace daybook::app {
 //
 //   response.AddHeader("Consistency-Token", history.TokenOf("payee", outcome.place()).Encode());
 //   response.AddHeader("ETag", history.TagOf(stream, revision));
-//   options.admits = [valid = history.WithoutLostTags(conditions, stream)](Revision now) {
-//     return valid.AllowRevision(now);
-//   };
 //
 // A token also identifies its log, so an unrelated log refuses it. On the original timeline, an ETag is the plain
 // revision. After a fork, it costs a look-up in the log's index.
@@ -70,8 +67,7 @@ class History {
                     std::uint64_t first = 1) const;
   // Removes the ETags that do not belong to this history of `stream`. Ask WhyNever before, not after: the result would
   // tell a caller about a stream before its access has been checked.
-  Preconditions WithoutLostTags(Preconditions conditions, const StreamId& stream) const;
-  // Like WithoutLostTags, but returns kUnavailable if the stream is on another instance, which does not respond.
+  // kUnavailable: the stream is on another instance, which does not respond.
   absl::StatusOr<Preconditions> ResolveTags(Preconditions conditions, const StreamId& stream) const;
 
   // For the framework. Sets the timelines of a partition. `log` outlives this object; null if it is not local.

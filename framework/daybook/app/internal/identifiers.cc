@@ -167,11 +167,6 @@ std::optional<ConsistencyToken> ConsistencyToken::Parse(std::string_view encoded
   return token;
 }
 
-absl::StatusOr<Position> PositionOfToken(std::string_view category, std::string_view text) {
-  DAYBOOK_ASSIGN_OR_RETURN(const LogPlaces places, PlacesOfTokens(category, 1, {text}));
-  return places.empty() ? Position() : places.front().position;
-}
-
 absl::StatusOr<LogPlaces> PlacesOfTokens(std::string_view category, std::size_t partitions,
                                          const std::vector<std::string_view>& tokens) {
   LogPlaces all;

@@ -54,12 +54,9 @@ struct ConsistencyToken {
   friend bool operator==(const ConsistencyToken&, const ConsistencyToken&) = default;
 };
 
-// Returns the position in a token that this service issued for `category`. kInvalidArgument (reason
-// CONSISTENCY_TOKEN_MALFORMED): the text is not such a token.
-absl::StatusOr<Position> PositionOfToken(std::string_view category, std::string_view text);
-
-// Returns the positions that a request's tokens require together, for a service with `partitions` partitions. Fails
-// like PositionOfToken. History::PlacesOf also rejects the tokens of changes that were lost in a restore.
+// Returns the positions that a request's tokens require together, for a service with `partitions` partitions.
+// kInvalidArgument (reason CONSISTENCY_TOKEN_MALFORMED): this service did not issue a token for `category`.
+// History::PlacesOf also rejects the tokens of changes that were lost in a restore.
 absl::StatusOr<LogPlaces> PlacesOfTokens(std::string_view category, std::size_t partitions,
                                          const std::vector<std::string_view>& tokens);
 

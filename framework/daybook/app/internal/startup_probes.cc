@@ -41,8 +41,8 @@ void StartupProbes::UseTls(const std::optional<TlsFiles>& tls) {
 absl::Status StartupProbes::Listen(const std::string& address) {
   if (address.empty() || server_ != nullptr) return absl::OkStatus();
   metrics_ = std::make_unique<observe::Metrics>();  // each attempt adds the process's metrics
-  DAYBOOK_ASSIGN_OR_RETURN(server_, AdminServer::StartWith({.address = address, .tls = tls_}, build_, health_,
-                                                           *metrics_, RefuseWhileStarting(health_)));
+  DAYBOOK_ASSIGN_OR_RETURN(server_, AdminServer::Start({.address = address, .tls = tls_}, build_, health_, *metrics_,
+                                                       RefuseWhileStarting(health_)));
   wanted_address_ = address;
   return absl::OkStatus();
 }
@@ -55,7 +55,7 @@ absl::StatusOr<std::unique_ptr<AdminServer>> StartupProbes::HandOver(const std::
     return AdminServer::TakeOver(*server_, build_, health, metrics, std::move(pages));
   }
   server_.reset();
-  return AdminServer::StartWith({.address = address, .tls = tls_}, build_, health, metrics, std::move(pages));
+  return AdminServer::Start({.address = address, .tls = tls_}, build_, health, metrics, std::move(pages));
 }
 
 }  // namespace daybook::app::internal

@@ -50,7 +50,9 @@ class StartupProbes {
   std::unique_ptr<AdminServer> server_;
 };
 
-// Like the public WhenDataIsFree, but reports the wait through `probes`, and leaves them listening.
+// Calls `serve` as soon as no other process has the data, and returns its result. It returns OK without a call if the
+// process is asked to end first. Of several processes that wait, one takes over. `probes` report the wait, unless their
+// address is in use, and keep listening. kUnavailable: the directory cannot be read.
 absl::Status WhenDataIsFree(StartupProbes& probes, const DataWait& wait, observe::ShutdownSignal& shutdown,
                             absl::FunctionRef<absl::Status()> serve);
 

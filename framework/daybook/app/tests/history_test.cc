@@ -76,7 +76,7 @@ class HistoryTest : public ::testing::TestWithParam<std::size_t> {
 
   bool Matches(const Seen& seen, Revision now) {
     const Preconditions conditions = {.if_match = *EntityTags::Parse({seen.tag})};
-    return engine_->history().WithoutLostTags(conditions, StreamId("parcel", "7")).AllowRevision(now);
+    return engine_->history().ResolveTags(conditions, StreamId("parcel", "7")).value().AllowRevision(now);
   }
   std::string RefusalOf(const Seen& seen) {
     return ReasonOf(engine_->history().PlacesOf("parcels", GetParam(), {seen.token}).status());

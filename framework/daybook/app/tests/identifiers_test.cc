@@ -95,7 +95,6 @@ TEST(IdentifiersTest, TokensOfSeveralPartitionsAreMerged) {
   const std::string later = ConsistencyToken{"payee", PartitionId(1), Position(5)}.Encode();
   EXPECT_EQ(PlacesOfTokens("payee", 4, {token.Encode(), later})->front(), (LogPlace{PartitionId(1), Position(5)}));
   EXPECT_FALSE(PlacesOfTokens("payee", 3, {token.Encode()}).ok()) << "there is no partition 3";
-  EXPECT_FALSE(PositionOfToken("payee", later).ok());
   EXPECT_TRUE(PlacesOfTokens("payee", 1, {})->empty());
 }
 

@@ -98,7 +98,8 @@ struct Node {
     int valid = 0;
     for (const Seen& seen : all) {
       const app::Preconditions conditions = {.if_match = *app::EntityTags::Parse({seen.tag})};
-      valid += engine->history().WithoutLostTags(conditions, seen.stream).AllowRevision(seen.revision) ? 1 : 0;
+      const auto resolved = engine->history().ResolveTags(conditions, seen.stream);
+      valid += resolved.ok() && resolved->AllowRevision(seen.revision) ? 1 : 0;
     }
     return valid;
   }

@@ -23,15 +23,6 @@ struct TlsIdentity {
   std::string client_authority;
 };
 
-// Reads the files and checks what a server would otherwise find out at its first handshake.
-//
-//   DAYBOOK_ASSIGN_OR_RETURN(const TlsIdentity identity, ReadTls({"server.pem", "server.key", ""}));
-//
-// Thread safety: a free function.
-// kInvalidArgument, naming the file: it cannot be read, holds no certificate or key, or the key is not the
-// certificate's.
-absl::StatusOr<TlsIdentity> ReadTls(const TlsFiles& files);
-
 namespace internal {
 
 // Checks that a peer with the same CAs accepts the certificate now, from a client and from a server at `address`, which
@@ -48,8 +39,9 @@ enum class TlsRole { kServer, kClient };
 //  2. The files are replaced as a set, and only by one that is complete, valid now, and fit for each user's role.
 class RenewedTls {
  public:
-  // A client may leave out its certificate and key, and `client_authority` has the CAs of its servers. Errors as
-  // ReadTls.
+  // A client may leave out its certificate and key, and `client_authority` has the CAs of its servers.
+  // kInvalidArgument, naming the file: it cannot be read, holds no certificate or key, or the key is not the
+  // certificate's.
   static absl::StatusOr<std::shared_ptr<RenewedTls>> Open(const TlsFiles& files, TlsRole role,
                                                           const std::string& key_password = "");
   virtual ~RenewedTls() = default;

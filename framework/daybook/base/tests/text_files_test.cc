@@ -195,9 +195,10 @@ TEST_F(TextFilesTest, ACertificateIsReadInEveryEncodingAndWithEveryLineEnd) {
   certificates.Issue("server");
   const std::string clean = certificates.Text("server.pem");
   for (const std::string& bytes : SavedForms(clean)) {
-    const auto read = ReadTls({File(bytes), certificates.Path("server.key"), ""});
+    const auto read =
+        internal::RenewedTls::Open({File(bytes), certificates.Path("server.key"), ""}, internal::TlsRole::kServer);
     ASSERT_TRUE(read.ok()) << read.status();
-    EXPECT_EQ(read->certificate_chain, clean);
+    EXPECT_EQ((*read)->Current()->certificate_chain, clean);
   }
 }
 

@@ -14,7 +14,7 @@ class TlsTest : public ::testing::Test {
  protected:
   TlsTest() { certificates_.Issue("server"); }
   std::string Error(const std::string& chain, const std::string& key, const std::string& clients = "") {
-    const auto read = ReadTls({Path(chain), Path(key), Path(clients)});
+    const auto read = internal::RenewedTls::Open({Path(chain), Path(key), Path(clients)}, internal::TlsRole::kServer);
     EXPECT_EQ(read.status().code(), absl::StatusCode::kInvalidArgument);
     return std::string(read.status().message());
   }
@@ -24,15 +24,15 @@ class TlsTest : public ::testing::Test {
 };
 
 TEST_F(TlsTest, WhatBelongsTogetherIsRead) {
-  const auto read = ReadTls({Path("server.pem"), Path("server.key"), Path("ca.pem")});
-  ASSERT_TRUE(read.ok()) << read.status();
+  const TlsFiles files = {Path("server.pem"), Path("server.key"), Path("ca.pem")};
+  const auto read = internal::RenewedTls::Open(files, internal::TlsRole::kServer).value()->Current();
   EXPECT_EQ(read->certificate_chain, certificates_.Text("server.pem"));
   EXPECT_EQ(read->private_key, certificates_.Text("server.key"));
   EXPECT_EQ(read->client_authority, certificates_.Text("ca.pem"));
 }
 
 TEST_F(TlsTest, AFileThatIsMissingOrOfAnotherKindIsNamed) {
-  EXPECT_THAT(Error("", "server.key"), HasSubstr("(no path): cannot be read"));
+  EXPECT_THAT(Error("", "server.key"), HasSubstr("needs both a certificate file and a key file"));
   EXPECT_THAT(Error("nowhere.pem", "server.key"), HasSubstr("nowhere.pem: cannot be read"));
   EXPECT_THAT(Error("server.pem", "nowhere.key"), HasSubstr("nowhere.key: cannot be read"));
   EXPECT_THAT(Error("server.key", "server.key"), HasSubstr("server.key: holds no certificate"));

@@ -128,7 +128,7 @@ void AddToHostServer(const ServiceEntry& entry, const std::string& authority, st
                      ::grpc::ServerBuilder& builder);
 
 // Returns a client's credentials for mutual TLS. They follow renewals of the files while the caller keeps the pointer.
-// Errors as ReadTls.
+// Errors as RenewedTls::Open.
 absl::StatusOr<std::shared_ptr<::grpc::ChannelCredentials>> RenewedChannelCredentials(const TlsFiles& files);
 
 }  // namespace internal

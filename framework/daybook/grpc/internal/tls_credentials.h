@@ -10,7 +10,7 @@
 
 namespace daybook::rpc::internal {
 
-// The credentials follow renewals of the files while the caller keeps the pointer. Errors as ReadTls.
+// The credentials follow renewals of the files while the caller keeps the pointer. Errors as RenewedTls::Open.
 absl::StatusOr<std::shared_ptr<::grpc::ServerCredentials>> RenewedServerCredentials(const TlsFiles& files);
 
 }  // namespace daybook::rpc::internal

@@ -19,7 +19,7 @@ class TlsContext {
  public:
   using Role = daybook::internal::TlsRole;
 
-  // kInvalidArgument as ReadTls.
+  // kInvalidArgument as RenewedTls::Open.
   static absl::StatusOr<std::unique_ptr<TlsContext>> Open(const TlsFiles& files, Role role);
 
   // A stream may outlive the pointer, because OpenSSL counts references to the context.

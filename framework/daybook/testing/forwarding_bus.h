@@ -83,10 +83,6 @@ class ForwardingTransactionalProducer : public bus::TransactionalProducer {
   absl::Status Init(absl::Duration timeout) override { return inner_->Init(timeout); }
   absl::Status Begin() override { return inner_->Begin(); }
   absl::Status Send(const bus::OutgoingRecord& record) override { return inner_->Send(record); }
-  absl::Status SendOffsets(std::span<const bus::GroupOffset> offsets, const bus::GroupMetadata& metadata,
-                           absl::Duration timeout) override {
-    return inner_->SendOffsets(offsets, metadata, timeout);
-  }
   absl::Status Flush(absl::Duration timeout) override { return inner_->Flush(timeout); }
   absl::Status Commit(absl::Duration timeout) override { return inner_->Commit(timeout); }
   absl::Status Abort(absl::Duration timeout) override { return inner_->Abort(timeout); }

@@ -115,10 +115,6 @@ class SlowBus final : public testing::ForwardingBus, public Clock {
     absl::Status Leave(absl::Duration timeout) override { return inner_->Leave(timeout); }
     std::vector<bus::TopicPartition> owned() const override { return inner_->owned(); }
     bus::GroupMetadata metadata() const override { return inner_->metadata(); }
-    absl::StatusOr<std::vector<std::optional<bus::Offset>>> Committed(std::span<const bus::TopicPartition> partitions,
-                                                                      absl::Duration timeout) override {
-      return inner_->Committed(partitions, timeout);
-    }
 
    private:
     SlowBus& bus_;

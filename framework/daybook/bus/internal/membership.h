@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -21,9 +20,6 @@ using Generation = StrongNumber<struct GenerationTag, std::int32_t>;
 struct MembershipOptions {
   std::string group;
   std::vector<std::string> topics;  // whose partitions are shared out; one topic of one partition = one owner
-  // Static membership: a process that comes back under this name within session_timeout goes on without a rebalance.
-  // "" = a new member each time, which hands over at once when it leaves.
-  std::string instance_id;
   absl::Duration session_timeout = absl::Seconds(6);  // without a heartbeat: the partitions go to another
   absl::Duration heartbeat_interval = absl::Seconds(2);
   absl::Duration poll_interval_max = absl::Seconds(60);  // without a Poll: likewise
@@ -32,11 +28,9 @@ struct MembershipOptions {
   std::string name;
 };
 
-// Who a member is to its group, for TransactionalProducer::SendOffsets.
+// Who a member is to its group.
 struct GroupMetadata {
-  std::string group;
   std::string member_id;
-  std::string instance_id;
   Generation generation = Generation(-1);
 };
 
@@ -74,11 +68,11 @@ class Membership {
   // Waits at most `timeout` for a change, and lets go of what the last call said to be kRevoked.
   // kPermissionDenied (a missing right) or kInvalidArgument (such as the session timeout): for as long as the brokers
   // refuse this member, which keeps trying to join if Poll is called again.
-  // kFailedPrecondition with reason MEMBER_FENCED: another process has joined with this instance_id; kNotFound: a topic
-  // does not exist. A broker that cannot be reached is no error: nothing changes until the session is over, then kLost.
+  // kFailedPrecondition: the client has failed for good. kNotFound: a topic does not exist. A broker that cannot be
+  // reached is no error: nothing changes until the session is over, then kLost.
   virtual absl::StatusOr<std::optional<OwnershipChange>> Poll(absl::Duration timeout) = 0;
 
-  // Leaves the group. A dynamic member's partitions go to another at once, a static one's after its session_timeout.
+  // Leaves the group, so that its partitions go to another member at once.
   // Also what destruction does. Poll then says kCancelled.
   virtual absl::Status Leave(absl::Duration timeout) = 0;
 
@@ -86,10 +80,6 @@ class Membership {
   virtual std::vector<TopicPartition> owned() const = 0;
   // Of the present generation; generation -1 while nothing is owned. No member_id until the brokers accept a join.
   virtual GroupMetadata metadata() const = 0;
-
-  // The offsets that the group has committed with SendOffsets; nullopt for a partition without one. kUnavailable.
-  virtual absl::StatusOr<std::vector<std::optional<Offset>>> Committed(std::span<const TopicPartition> partitions,
-                                                                       absl::Duration timeout) = 0;
 };
 
 }  // namespace daybook::bus

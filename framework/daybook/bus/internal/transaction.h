@@ -2,13 +2,11 @@
 #define DAYBOOK_BUS_INTERNAL_TRANSACTION_H_
 
 #include <cstddef>
-#include <span>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "daybook/bus/internal/membership.h"
 #include "daybook/bus/internal/producer.h"
 #include "daybook/bus/internal/record.h"
 
@@ -26,7 +24,7 @@ struct TransactionalProducerOptions {
 // What to do about an error of a TransactionalProducer.
 enum class TransactionFailure {
   kRetry,   // kUnavailable, reason TRANSACTION_RETRY: the same call again
-  kAbort,   // kAborted, TRANSACTION_ABORT: Abort, seek the inputs back, begin again
+  kAbort,   // kAborted, TRANSACTION_ABORT: Abort, and begin again
   kFenced,  // kFailedPrecondition, PRODUCER_FENCED: another one has the id. Check that the partitions are still ours
             // before Init: two that do not check fence each other for ever
   kFatal,   // kInternal, PRODUCER_FATAL: Init makes a new client; check as for kFenced, for a broker can answer so too
@@ -34,12 +32,6 @@ enum class TransactionFailure {
   kOther,   // no error of a transaction: a wrong call, a refused topic
 };
 TransactionFailure FailureOf(const absl::Status& status);
-
-// A group's next offset of a partition, to commit with the transaction.
-struct GroupOffset {
-  TopicPartition partition;
-  Offset next;
-};
 
 // Writes records to several partitions, all or none, and only as long as no other one has initialised the same id.
 //
@@ -51,7 +43,7 @@ struct GroupOffset {
 // Thread safety: one thread at a time.
 // Invariants:
 //   1. A reader with kReadCommitted sees all records of a committed transaction, each once, and none of an aborted one.
-//   2. After another's Init every Send, SendOffsets and Commit of this one fails with kFenced at Commit at the latest,
+//   2. After another's Init every Send and Commit of this one fails with kFenced at Commit at the latest,
 //      and none of its records is ever read as committed. (Kafka answers a fenced Send when the record reaches the
 //      broker: the error then shows at the next call.) If its records met the broker just as the other's Init ended
 //      its transaction, all the broker says is that there is none: they fail with kAbort, and its Abort with kFenced.
@@ -72,11 +64,6 @@ class TransactionalProducer {
   // Queues the record. Nothing happened: kRetry, send it again later; kResourceExhausted (QUEUE_FULL), Commit or wait.
   // It may wait a second for the brokers, so that nothing is stored behind a record that they refuse.
   virtual absl::Status Send(const OutgoingRecord& record) = 0;
-
-  // Makes the group's offsets part of the transaction. A member of an older generation is refused (kAbort): check
-  // ownership. kInvalidArgument: metadata.generation is negative, which the broker would accept from anybody.
-  virtual absl::Status SendOffsets(std::span<const GroupOffset> offsets, const GroupMetadata& metadata,
-                                   absl::Duration timeout) = 0;
 
   // Waits until everything sent is in its topics, where readers with kReadUncommitted see it; the transaction stays
   // open. Errors as Commit. After one, what is there is known when the next Init has returned and they are read.

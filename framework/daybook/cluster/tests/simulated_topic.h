@@ -175,10 +175,6 @@ class SimulatedTopic {
     bus::GroupMetadata metadata() const override {
       return inner_ == nullptr ? bus::GroupMetadata() : inner_->metadata();
     }
-    absl::StatusOr<std::vector<std::optional<bus::Offset>>> Committed(std::span<const bus::TopicPartition>,
-                                                                      absl::Duration) override {
-      return absl::UnimplementedError("a cluster commits no offsets");
-    }
 
    private:
     bus::Bus& groups_;

@@ -140,7 +140,6 @@ void KafkaMembership::ReadMetadata() {
   const GroupMetadataHandle now(rd_kafka_consumer_group_metadata(client_->get()));
   ReadMemberId();
   absl::MutexLock lock(&mu_);
-  metadata_.group = options_.group;
   metadata_.generation = now == nullptr ? Generation(-1) : GenerationOf(now.get()).value_or(Generation(-1));
 }
 
@@ -253,23 +252,6 @@ std::vector<TopicPartition> KafkaMembership::owned() const {
 GroupMetadata KafkaMembership::metadata() const {
   absl::MutexLock lock(&mu_);
   return metadata_;
-}
-
-absl::StatusOr<std::vector<std::optional<Offset>>> KafkaMembership::Committed(
-    std::span<const TopicPartition> partitions, absl::Duration timeout) {
-  const ListHandle list(rd_kafka_topic_partition_list_new(static_cast<int>(partitions.size())));
-  for (const TopicPartition& partition : partitions) {
-    rd_kafka_topic_partition_list_add(list.get(), partition.topic.c_str(), partition.partition.value());
-  }
-  const std::string what = "committed offsets of group " + options_.group;
-  DAYBOOK_RETURN_IF_ERROR(RdStatus(rd_kafka_committed(client_->get(), list.get(), ToMilliseconds(timeout)), what));
-  std::vector<std::optional<Offset>> offsets;
-  for (int i = 0; i < list->cnt; ++i) {
-    DAYBOOK_RETURN_IF_ERROR(RdStatus(list->elems[i].err, what));
-    const std::int64_t offset = list->elems[i].offset;
-    offsets.push_back(offset < 0 ? std::nullopt : std::optional<Offset>(Offset(offset)));
-  }
-  return offsets;
 }
 
 }  // namespace daybook::bus::internal

@@ -26,8 +26,6 @@ class KafkaMembership : public Membership {
   absl::Status Leave(absl::Duration timeout) override;
   std::vector<TopicPartition> owned() const override;
   GroupMetadata metadata() const override;
-  absl::StatusOr<std::vector<std::optional<Offset>>> Committed(std::span<const TopicPartition> partitions,
-                                                               absl::Duration timeout) override;
 
  private:
   KafkaMembership(std::unique_ptr<Client> client, const MembershipOptions& options)

@@ -163,23 +163,6 @@ absl::Status KafkaTransactionalProducer::Send(const OutgoingRecord& record) {
              : refused;
 }
 
-absl::Status KafkaTransactionalProducer::SendOffsets(std::span<const GroupOffset> offsets,
-                                                     const GroupMetadata& metadata, absl::Duration timeout) {
-  if (metadata.generation < Generation(0)) {
-    return absl::InvalidArgumentError("not a member of group " + metadata.group + " now: its generation is negative");
-  }
-  const ListHandle list(rd_kafka_topic_partition_list_new(static_cast<int>(offsets.size())));
-  for (const GroupOffset& offset : offsets) {
-    rd_kafka_topic_partition_list_add(list.get(), offset.partition.topic.c_str(), offset.partition.partition.value())
-        ->offset = offset.next.value();
-  }
-  const GroupMetadataHandle group(rd_kafka_consumer_group_metadata_new_with_genid(
-      metadata.group.c_str(), metadata.generation.value(), metadata.member_id.c_str(),
-      metadata.instance_id.empty() ? nullptr : metadata.instance_id.c_str()));
-  return Judge(rd_kafka_send_offsets_to_transaction(client_->get(), list.get(), group.get(), ToMilliseconds(timeout)),
-               "offsets of group " + metadata.group);
-}
-
 absl::Status KafkaTransactionalProducer::Flush(absl::Duration timeout) {
   const std::string what = "flush of " + options_.id;
   if (!is_open_) return absl::FailedPreconditionError(what + ": no transaction is open");

@@ -23,8 +23,6 @@ class KafkaTransactionalProducer : public TransactionalProducer {
   absl::Status Init(absl::Duration timeout) override;
   absl::Status Begin() override;
   absl::Status Send(const OutgoingRecord& record) override;
-  absl::Status SendOffsets(std::span<const GroupOffset> offsets, const GroupMetadata& metadata,
-                           absl::Duration timeout) override;
   absl::Status Flush(absl::Duration timeout) override;
   absl::Status Commit(absl::Duration timeout) override;
   absl::Status Abort(absl::Duration timeout) override;

@@ -7,9 +7,6 @@ namespace daybook::testing::internal {
 namespace {
 
 using bus::FailureOf;
-using bus::Generation;
-using bus::GroupMetadata;
-using bus::GroupOffset;
 using bus::Isolation;
 using bus::Offset;
 using bus::TransactionalProducer;
@@ -212,72 +209,6 @@ void CallsOutOfOrderAreErrors(BusUnderTest& bus) {
   EXPECT_EQ(ValuesOf(ReadAll(bus, {topic}, 1)), "1") << OtherRecords();
 }
 
-// The partition of a member that has just acquired it.
-GroupMetadata AwaitAcquired(bus::Membership& member) {
-  const absl::Duration deadline = MonotonicNow() + kLong;
-  while (member.owned().empty() && MonotonicNow() < deadline) {
-    EXPECT_TRUE(member.Poll(absl::Milliseconds(100)).ok());
-  }
-  EXPECT_FALSE(member.owned().empty());
-  return member.metadata();
-}
-
-void AGroupsOffsetsCommitWithTheTransaction(BusUnderTest& bus) {
-  const std::string input = bus.Topic();
-  const std::string output = bus.Topic();
-  auto member = bus.Join(bus.Name("group"), input);
-  const GroupMetadata metadata = AwaitAcquired(*member);
-  EXPECT_GE(metadata.generation, Generation(0));
-  auto producer = bus.Transactional(bus.Name("writer"));
-  Init(*producer);
-  const std::vector<bus::TopicPartition> partitions = {At(input)};
-  const auto committed = [&] {
-    const auto offsets = member->Committed(partitions, kLong);
-    EXPECT_TRUE(offsets.ok()) << offsets.status();
-    return offsets.ok() ? (*offsets)[0] : std::nullopt;
-  };
-  EXPECT_EQ(committed(), std::nullopt);
-  const auto with_offset = [&](std::int64_t next) {
-    const std::vector<GroupOffset> offsets = {{At(input), Offset(next)}};
-    return Persistently([&] { return producer->SendOffsets(offsets, metadata, kLong); });
-  };
-  ASSERT_OK(producer->Begin());
-  ASSERT_OK(SendValue(*producer, output, "1"));
-  ASSERT_OK(with_offset(7));
-  ASSERT_OK(Persistently([&] { return producer->Commit(kLong); }));
-  EXPECT_EQ(committed(), Offset(7));
-  ASSERT_OK(producer->Begin());
-  ASSERT_OK(with_offset(9));
-  ASSERT_OK(producer->Abort(kLong));
-  EXPECT_EQ(committed(), Offset(7));
-}
-
-void OffsetsOfAnOlderGenerationAreRefused(BusUnderTest& bus) {
-  const std::string input = bus.Topic();
-  const std::string group = bus.Name("group");
-  auto member = bus.Join(group, input);
-  const GroupMetadata old = AwaitAcquired(*member);
-  ASSERT_OK(member->Leave(kLong));
-  auto successor = bus.Join(group, input);
-  const GroupMetadata present = AwaitAcquired(*successor);
-  EXPECT_GT(present.generation, old.generation);
-
-  auto producer = bus.Transactional(bus.Name("writer"));
-  Init(*producer);
-  const std::vector<GroupOffset> offsets = {{At(input), Offset(3)}};
-  ASSERT_OK(producer->Begin());
-  const absl::Status stale = Persistently([&] { return producer->SendOffsets(offsets, old, kLong); });
-  EXPECT_EQ(FailureOf(stale), TransactionFailure::kAbort) << stale;
-  EXPECT_FALSE(Persistently([&] { return producer->Commit(kLong); }).ok());
-  ASSERT_OK(Persistently([&] { return producer->Abort(kLong); }));
-  GroupMetadata nobody = present;
-  nobody.generation = Generation(-1);
-  ASSERT_OK(producer->Begin());
-  EXPECT_EQ(producer->SendOffsets(offsets, nobody, kLong).code(), absl::StatusCode::kInvalidArgument);
-  ASSERT_OK(Persistently([&] { return producer->SendOffsets(offsets, present, kLong); }));
-  ASSERT_OK(Persistently([&] { return producer->Commit(kLong); }));
-}
-
 }  // namespace
 
 std::vector<BusCase> BusTransactionCases() {
@@ -288,9 +219,7 @@ std::vector<BusCase> BusTransactionCases() {
           {"ATransactionIsOneOverSeveralTopics", ATransactionIsOneOverSeveralTopics},
           {"TheOlderProducerOfAnIdIsFenced", TheOlderProducerOfAnIdIsFenced},
           {"ATransactionThatTakesTooLongIsAborted", ATransactionThatTakesTooLongIsAborted},
-          {"CallsOutOfOrderAreErrors", CallsOutOfOrderAreErrors},
-          {"AGroupsOffsetsCommitWithTheTransaction", AGroupsOffsetsCommitWithTheTransaction},
-          {"OffsetsOfAnOlderGenerationAreRefused", OffsetsOfAnOlderGenerationAreRefused}};
+          {"CallsOutOfOrderAreErrors", CallsOutOfOrderAreErrors}};
 }
 
 }  // namespace daybook::testing::internal

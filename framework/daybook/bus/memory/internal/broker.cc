@@ -107,20 +107,6 @@ absl::Status MemoryBroker::Send(const std::string& id, ProducerEpoch epoch, cons
   return absl::OkStatus();
 }
 
-absl::Status MemoryBroker::SendOffsets(const std::string& id, ProducerEpoch epoch, std::span<const GroupOffset> offsets,
-                                       const GroupMetadata& metadata) {
-  absl::MutexLock lock(&mu_);
-  DAYBOOK_ASSIGN_OR_RETURN(Writer * writer, Find(id, epoch));
-  if (writer->open == TransactionNumber()) return absl::FailedPreconditionError(id + " has no transaction open");
-  if (writer->must_abort) return MustAbort(id);
-  if (const absl::Status member = groups_.CheckMember(metadata); !member.ok()) {
-    writer->must_abort = true;
-    return WithReason(member, "TRANSACTION_ABORT");
-  }
-  for (const GroupOffset& offset : offsets) writer->offsets.emplace_back(metadata.group, offset);
-  return absl::OkStatus();
-}
-
 absl::Status MemoryBroker::CheckOpen(const std::string& id, ProducerEpoch epoch) {
   absl::MutexLock lock(&mu_);
   DAYBOOK_ASSIGN_OR_RETURN(const Writer* writer, Find(id, epoch));
@@ -143,12 +129,8 @@ void MemoryBroker::EndTransaction(Writer& writer, PartitionLog::Fate fate) {
     PartitionLog* log = topics_.Find(partition);
     if (log != nullptr) log->EndTransaction(writer.open, fate, std::make_shared<StoredRecord>());
   }
-  if (fate == PartitionLog::Fate::kCommitted) {
-    for (const auto& [group, offset] : writer.offsets) groups_.Commit(group, offset.partition, offset.next);
-  }
   writer.open = TransactionNumber();
   writer.touched.clear();
-  writer.offsets.clear();
 }
 
 }  // namespace daybook::bus::internal

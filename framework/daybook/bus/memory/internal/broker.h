@@ -5,8 +5,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
@@ -46,8 +44,6 @@ class MemoryBroker {
   ProducerEpoch Init(const std::string& id, absl::Duration transaction_timeout);
   absl::Status Begin(const std::string& id, ProducerEpoch epoch);
   absl::Status Send(const std::string& id, ProducerEpoch epoch, const OutgoingRecord& record);
-  absl::Status SendOffsets(const std::string& id, ProducerEpoch epoch, std::span<const GroupOffset> offsets,
-                           const GroupMetadata& metadata);
   absl::Status CheckOpen(const std::string& id, ProducerEpoch epoch);
   absl::Status End(const std::string& id, ProducerEpoch epoch, PartitionLog::Fate fate);
 
@@ -59,7 +55,6 @@ class MemoryBroker {
     absl::Duration began;
     bool must_abort = false;
     std::set<TopicPartition> touched;
-    std::vector<std::pair<std::string, GroupOffset>> offsets;
   };
 
   void Pass(absl::Duration now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);

@@ -157,27 +157,4 @@ void Groups::FinishRebalance(Group& group) {
   }
 }
 
-absl::Status Groups::CheckMember(const GroupMetadata& metadata) const {
-  const auto group = groups_.find(metadata.group);
-  if (group != groups_.end()) {
-    for (const auto& seat : group->second.members) {
-      const GroupMember& member = *seat.second;
-      if (member.id == metadata.member_id && member.generation == metadata.generation) return absl::OkStatus();
-    }
-  }
-  return absl::AbortedError(absl::StrCat(metadata.member_id, " of generation ", metadata.generation.value(),
-                                         " is not a member of group ", metadata.group, " now"));
-}
-
-void Groups::Commit(const std::string& group, const TopicPartition& partition, Offset next) {
-  groups_[group].committed[partition] = next;
-}
-
-std::optional<Offset> Groups::Committed(const std::string& group, const TopicPartition& partition) const {
-  const auto found = groups_.find(group);
-  if (found == groups_.end()) return std::nullopt;
-  const auto offset = found->second.committed.find(partition);
-  return offset == found->second.committed.end() ? std::nullopt : std::optional<Offset>(offset->second);
-}
-
 }  // namespace daybook::bus::internal

@@ -49,17 +49,11 @@ class Groups {
   // A topic has other partitions now.
   void OnTopicChanged(const std::string& topic);
 
-  // kAborted: not a member of the group's present generation.
-  absl::Status CheckMember(const GroupMetadata& metadata) const;
-  void Commit(const std::string& group, const TopicPartition& partition, Offset next);
-  std::optional<Offset> Committed(const std::string& group, const TopicPartition& partition) const;
-
  private:
   struct Group {
     std::map<std::string, std::shared_ptr<GroupMember>> members;  // by name and id
     Generation generation = Generation(0);
     bool is_rebalancing = false;
-    std::map<TopicPartition, Offset> committed;
   };
 
   static std::string SeatOf(const GroupMember& member);

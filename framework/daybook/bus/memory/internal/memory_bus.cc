@@ -113,17 +113,7 @@ class MemoryMembership : public Membership {
   }
   GroupMetadata metadata() const override {
     absl::MutexLock lock(&mu_);
-    return {.group = options_.group, .member_id = member_->id, .generation = generation_};
-  }
-  absl::StatusOr<std::vector<std::optional<Offset>>> Committed(std::span<const TopicPartition> partitions,
-                                                               absl::Duration) override {
-    std::vector<std::optional<Offset>> offsets;
-    broker_.Locked([&](Everything all) {
-      for (const TopicPartition& partition : partitions) {
-        offsets.push_back(all.groups.Committed(options_.group, partition));
-      }
-    });
-    return offsets;
+    return {.member_id = member_->id, .generation = generation_};
   }
 
  private:

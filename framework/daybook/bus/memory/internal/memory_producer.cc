@@ -112,14 +112,6 @@ absl::Status MemoryTransactionalProducer::Send(const OutgoingRecord& record) {
   return broker_.Send(options_.id, epoch_, record);
 }
 
-absl::Status MemoryTransactionalProducer::SendOffsets(std::span<const GroupOffset> offsets,
-                                                      const GroupMetadata& metadata, absl::Duration /*timeout*/) {
-  if (metadata.generation < Generation(0)) {
-    return absl::InvalidArgumentError("not a member of group " + metadata.group + " now: its generation is negative");
-  }
-  return broker_.SendOffsets(options_.id, epoch_, offsets, metadata);
-}
-
 absl::Status MemoryTransactionalProducer::Flush(absl::Duration /*timeout*/) {
   return broker_.CheckOpen(options_.id, epoch_);
 }

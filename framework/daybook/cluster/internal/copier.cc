@@ -102,7 +102,7 @@ absl::StatusOr<std::vector<std::string>> AnnouncedAddresses(bus::Bus& bus, const
 }  // namespace
 
 absl::StatusOr<CopySources> FindCopySources(const InstanceCopyOptions& options, bus::Bus& bus) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<OwnerSearch> search, OwnerSearch::Open(bus));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<LeaderSearch> search, LeaderSearch::Open(bus));
   CopySources sources;
   const auto add = [&](const std::string& address) {
     if (!address.empty() && !absl::c_linear_search(sources.addresses, address)) sources.addresses.push_back(address);

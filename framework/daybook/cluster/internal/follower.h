@@ -53,7 +53,7 @@ struct FollowerStats {
 
   // Records that the copy lacks, as far as it knows.
   std::uint64_t lag() const {
-    // The owner applies its records before it reads them, so it can be ahead of what the brokers have said.
+    // The leader applies its records before it reads them, so it can be ahead of what the brokers have said.
     return end.has_value() && *end > next ? static_cast<std::uint64_t>(end->value() - next.value()) : 0;
   }
 };

@@ -27,7 +27,7 @@ class GatedPartition final : public runtime::Partition {
         suspended_(open_->options(), open_->store()),
         blocked_(open_->options(), open_->store()) {}
 
-  // Also ends the commands that wait for an owner. It cannot be undone.
+  // Also ends the commands that wait for a leader. It cannot be undone.
   void Close(const absl::Status& why) {
     closed_.Refuse(why);
     is_closed_ = true;

@@ -20,7 +20,7 @@ namespace daybook::cluster {
 // What an instance knows of a partition.
 struct PartitionState {
   PartitionId partition;
-  bool is_owner = false;
+  bool is_leader = false;
   Term term;
   FollowerStats copy;
   Position position;  // where the log ends here
@@ -36,16 +36,16 @@ class HostedPartition : public runtime::SharedPartition {
  public:
   // Where this instance takes commands from the others. Before Assign.
   virtual void Announce(std::string address) = 0;
-  // The group proposes this instance as the owner, or another one.
+  // The group proposes this instance as the leader, or another one.
   virtual void Assign(bus::Generation generation) = 0;
   virtual void Unassign() = 0;
 
-  // For executors. It stays while owners and copies come and go.
+  // For executors. It stays while leaders and copies come and go.
   virtual runtime::Partition& partition() = 0;
   // The copy here, until the pointer is gone. Null: there is none, or it is not complete.
   virtual std::shared_ptr<store::EventStore> copy() = 0;
   virtual PartitionState state() const = 0;
-  // OK, or why this instance cannot be the owner again before a restart.
+  // OK, or why this instance cannot be the leader again before a restart.
   virtual absl::Status health() const = 0;
 
   virtual void Stop(absl::Duration grace) = 0;

@@ -61,7 +61,7 @@ absl::Status CheckComplete(const bus::TopicPartition& journal, const Term& term)
 // The same without copies. An import closes the partitions in their order, and opens them again in the same order: as
 // long as it has not ended, the first or the last one is closed.
 absl::Status CheckComplete(bus::Bus& bus, const std::string& topic, std::size_t partitions) {
-  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<OwnerSearch> search, OwnerSearch::Open(bus));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<LeaderSearch> search, LeaderSearch::Open(bus));
   const absl::Duration until = MonotonicNow() + kSearchTimeout;
   for (const std::size_t partition : {std::size_t{0}, partitions - 1}) {
     const bus::TopicPartition journal = {topic, bus::BusPartition(static_cast<std::int32_t>(partition))};
@@ -77,14 +77,14 @@ absl::Status CheckComplete(bus::Bus& bus, const std::string& topic, std::size_t 
 }
 
 // It is kept by a store, which may outlive the bus. So it must not keep the watch, which reads from the bus.
-forwarding::CopyPlace PlaceOfOwner(const std::weak_ptr<LeaderWatch>& owners, PartitionId partition) {
+forwarding::CopyPlace PlaceOfLeader(const std::weak_ptr<LeaderWatch>& leaders, PartitionId partition) {
   forwarding::CopyPlace place;
-  place.address = [owners, partition] {
-    const std::shared_ptr<LeaderWatch> watch = owners.lock();
+  place.address = [leaders, partition] {
+    const std::shared_ptr<LeaderWatch> watch = leaders.lock();
     return watch == nullptr ? std::string() : watch->TermOf(partition).address;
   };
-  place.is_wrong = [owners, partition] {
-    if (const std::shared_ptr<LeaderWatch> watch = owners.lock()) watch->Doubt(partition);
+  place.is_wrong = [leaders, partition] {
+    if (const std::shared_ptr<LeaderWatch> watch = leaders.lock()) watch->Doubt(partition);
   };
   return place;
 }
@@ -96,24 +96,24 @@ runtime::internal::WorkProgress ProgressOfCommits(HostedPartition& hosted) {
           stats.queue_commands > 0};
 }
 
-// Looks for another owner when the present one does not carry out a command.
+// Looks for another leader when the present one does not carry out a command.
 class LeaderRefreshingTransport final : public runtime::CommandTransport {
  public:
-  LeaderRefreshingTransport(runtime::CommandTransport& links, std::shared_ptr<LeaderWatch> owners,
+  LeaderRefreshingTransport(runtime::CommandTransport& links, std::shared_ptr<LeaderWatch> leaders,
                             PartitionId partition)
-      : links_(links), owners_(std::move(owners)), partition_(partition) {}
+      : links_(links), leaders_(std::move(leaders)), partition_(partition) {}
   void Execute(const std::string& address, runtime::CommandMessage command, runtime::OutcomeHandler done) override {
     links_.Execute(address, std::move(command),
-                   [owners = owners_, partition = partition_,
+                   [leaders = leaders_, partition = partition_,
                     done = std::move(done)](absl::StatusOr<runtime::CommandOutcome> outcome) mutable {
-                     if (absl::IsUnavailable(outcome.status())) owners->Doubt(partition);
+                     if (absl::IsUnavailable(outcome.status())) leaders->Doubt(partition);
                      done(std::move(outcome));
                    });
   }
 
  private:
   runtime::CommandTransport& links_;
-  const std::shared_ptr<LeaderWatch> owners_;
+  const std::shared_ptr<LeaderWatch> leaders_;
   const PartitionId partition_;
 };
 
@@ -172,7 +172,7 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
   std::vector<runtime::CommandTransport*> transports;
   for (std::size_t i = 0; i < stores.size(); ++i) {
     instance->transports_.push_back(std::make_unique<LeaderRefreshingTransport>(
-        *instance->links_, instance->owners_, PartitionId(static_cast<std::uint32_t>(i))));
+        *instance->links_, instance->leaders_, PartitionId(static_cast<std::uint32_t>(i))));
     transports.push_back(instance->transports_.back().get());
   }
   DAYBOOK_RETURN_IF_ERROR(instance->JoinPartitions(transports));
@@ -270,14 +270,14 @@ absl::Status Instance::CheckStoredCopies(std::size_t partitions) {
 }
 
 absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores) {
-  DAYBOOK_ASSIGN_OR_RETURN(owners_, LeaderWatch::Start(*bus_, options_.journal, stores.size()));
+  DAYBOOK_ASSIGN_OR_RETURN(leaders_, LeaderWatch::Start(*bus_, options_.journal, stores.size()));
   const auto name_log = [terms = terms_](v1::LogName& name) { terms->Name(name); };
   DAYBOOK_ASSIGN_OR_RETURN(
       remote_, forwarding::CommandLinks::Open({.tls = options_.tls, .name_log = name_log, .secret = options_.secret}));
-  std::vector<forwarding::CopyPlace> leaders;
-  for (std::uint32_t i = 0; i < stores.size(); ++i) leaders.push_back(PlaceOfOwner(owners_, PartitionId(i)));
+  std::vector<forwarding::CopyPlace> places;
+  for (std::uint32_t i = 0; i < stores.size(); ++i) places.push_back(PlaceOfLeader(leaders_, PartitionId(i)));
   peer_logs_ = std::make_shared<internal::PeerLogs>(
-      internal::PeerLogs::Options{std::bind_front(&forwarding::CommandLinks::Read, remote_), leaders, options_.build,
+      internal::PeerLogs::Options{std::bind_front(&forwarding::CommandLinks::Read, remote_), places, options_.build,
                                   options_.session_timeout + kElectionTime, &clock_});
   moving_stores_ = stores;
   for (std::size_t i = 0; i < stores.size(); ++i) {
@@ -302,7 +302,7 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
     options.elsewhere =
         std::make_shared<forwarding::RemoteEventStore>(remote_, partition, peer_logs_->ResponsiveLeader(partition));
     stores[i]->Connect({peer_logs_, partition, options.elsewhere.get(), options_.folders.has});
-    hosted_.push_back(std::make_unique<MovableReplica>(std::move(options), *bus_, *producer_, owners_, *stores[i]));
+    hosted_.push_back(std::make_unique<MovableReplica>(std::move(options), *bus_, *producer_, leaders_, *stores[i]));
   }
   return absl::OkStatus();
 }
@@ -399,7 +399,7 @@ void Instance::SuspendCommands(const absl::Status& isolation) {
 void Instance::NoteTerms() const {
   std::vector<Uuid> current;
   current.reserve(hosted_.size());
-  for (const auto& hosted : hosted_) current.push_back(hosted->owner().term);
+  for (const auto& hosted : hosted_) current.push_back(hosted->leader().term);
   terms_->Note(current);
 }
 
@@ -459,7 +459,7 @@ absl::Status Instance::Start(const bus::CommandRouter& router) {
       {"the execution of commands", [this](PartitionId id) { return ProgressOfCommits(*hosted_[id.value()]); }});
   checks_->Start(partitions);  // before joining, so that no handover waits for it
   const auto refuse = [this](PartitionId partition, const absl::Status& why) { gates_[partition.value()]->Block(why); };
-  DAYBOOK_RETURN_IF_ERROR(placer_->Start(address_, partitions, owners_.get(), refuse));
+  DAYBOOK_RETURN_IF_ERROR(placer_->Start(address_, partitions, leaders_.get(), refuse));
   return refuses_commands_ ? absl::OkStatus() : Join(partitions);
 }
 

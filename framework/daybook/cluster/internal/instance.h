@@ -254,7 +254,7 @@ class Instance {
   RisingClock clock_;  // its times are later than those of all events that are known here
   std::unique_ptr<internal::WatchedProducer> producer_;
   std::unique_ptr<internal::JointConsumer> consumer_;
-  std::shared_ptr<LeaderWatch> owners_;                   // with options.copies
+  std::shared_ptr<LeaderWatch> leaders_;                  // with options.copies
   std::shared_ptr<forwarding::CommandLinks> remote_;      // likewise: reads the copies of others
   std::shared_ptr<internal::PeerLogs> peer_logs_;         // with options.copies
   std::vector<MovingStore*> moving_stores_;               // with options.copies

@@ -99,7 +99,7 @@ absl::StatusOr<store::Appended> JournalCommitPoint::Commit(const store::Batch& b
   DAYBOOK_RETURN_IF_ERROR(CheckInputs(batch));
   absl::StatusOr<internal::Foreseen> foreseen = internal::Foresee(follower_.store(), batch);
   if (!foreseen.ok()) {
-    DAYBOOK_RETURN_IF_ERROR(CheckTerm());  // a new owner's batches may have come in between
+    DAYBOOK_RETURN_IF_ERROR(CheckTerm());  // a new leader's batches may have come in between
     return foreseen.status();
   }
   if (SeededBug("store_before_journal")) DAYBOOK_RETURN_IF_ERROR(follower_.store().Append(batch).status());

@@ -54,7 +54,7 @@ class JournalCommitPoint final : public runtime::CommitPoint {
  public:
   JournalCommitPoint(JournalCommitPointOptions options, Follower& follower, bus::Producer& producer);
 
-  // Takes the partition over, and reads all that its former owner has committed. TERM_OVER: another instance has begun
+  // Takes the partition over, and reads all that its former leader has committed. TERM_OVER: another instance has begun
   // a term that the follower had not read yet; the caller decides whether to try again. So the follower should read all
   // the time. One that has never reached the journal's end reads up to there first.
   absl::StatusOr<WriterEpoch> Begin() override;

@@ -22,14 +22,14 @@ namespace daybook::cluster {
 // Finds out who decides a partition, without reading its whole journal: the last records name the writer, and say how
 // many it has written before them.
 //
-//   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<OwnerSearch> search, OwnerSearch::Open(bus));
+//   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<LeaderSearch> search, LeaderSearch::Open(bus));
 //   const bus::TopicPartition journal = {"payees.journal", bus::BusPartition(3)};
 //   DAYBOOK_ASSIGN_OR_RETURN(const Term term, search->Find(journal, absl::Seconds(10)));
 //
 // Thread safety: one thread at a time. The bus outlives it.
-class OwnerSearch {
+class LeaderSearch {
  public:
-  static absl::StatusOr<std::unique_ptr<OwnerSearch>> Open(bus::Bus& bus);
+  static absl::StatusOr<std::unique_ptr<LeaderSearch>> Open(bus::Bus& bus);
 
   // The last term that counts, without `next`. Epoch 0: no instance has begun one. Errors as bus::ReadTail and
   // DecodeRecord. The address is empty if the record that began the term has expired.
@@ -48,13 +48,13 @@ class OwnerSearch {
   };
   using Records = std::vector<Seen>;
 
-  explicit OwnerSearch(std::unique_ptr<bus::Consumer> consumer) : consumer_(std::move(consumer)) {}
+  explicit LeaderSearch(std::unique_ptr<bus::Consumer> consumer) : consumer_(std::move(consumer)) {}
 
   // Those from `begin` to `end`.
   absl::StatusOr<Records> Read(const bus::TopicPartition& journal, std::int64_t begin, std::int64_t end,
                                absl::Duration until);
   absl::StatusOr<Term> FindIn(const bus::TopicPartition& journal, const bus::OffsetRange& range, absl::Duration until);
-  static std::optional<Seen> LastOwnerIn(const Records& records, std::int64_t begin);
+  static std::optional<Seen> LastLeaderIn(const Records& records, std::int64_t begin);
 
   const std::unique_ptr<bus::Consumer> consumer_;
   // What was found last, and where the journal ended then.

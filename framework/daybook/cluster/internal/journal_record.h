@@ -24,8 +24,8 @@ inline constexpr bus::Generation kImportGeneration = bus::Generation(-2);
 struct OpenRecord {
   WriterEpoch epoch;                                 // the highest one that the writer has read, plus one
   Uuid writer;                                       // a new one for each Open that is sent
-  bus::Generation generation = bus::Generation(-1);  // of the group that proposed this owner; -1 = no group did
-  std::string address;                               // where the owner takes commands from other instances
+  bus::Generation generation = bus::Generation(-1);  // of the group that proposed this leader; -1 = no group did
+  std::string address;                               // where the leader takes commands from other instances
 };
 
 // A committed batch, or a piece of a large one.

@@ -28,7 +28,7 @@ enum class Void {
   kLateOpen,   // the term that it wants to begin is not newer than the present one
   kOtherTerm,  // a batch of somebody who does not own the partition
   kRepeated,   // a record that has counted already: a broker stored it twice
-  kGap,        // a record of the owner, but one before it is missing
+  kGap,        // a record of the leader, but one before it is missing
 };
 inline constexpr int kVoidReasons = 4;
 // "late_open", "other_term", "repeated", "gap": for metrics and logs.
@@ -48,7 +48,7 @@ struct Judgement {
 };
 
 // Decides which records of a partition's journal count. Everybody who reads them in the order of their offsets comes to
-// the same result, so the order of the journal is the only thing that keeps two owners apart. It reads and writes
+// the same result, so the order of the journal is the only thing that keeps two leaders apart. It reads and writes
 // nothing.
 //
 //   JournalRules rules;

@@ -21,11 +21,11 @@ constexpr absl::Duration kLookPause = absl::Milliseconds(20);
 
 absl::StatusOr<std::shared_ptr<LeaderWatch>> LeaderWatch::Start(bus::Bus& bus, std::string journal,
                                                                 std::size_t partitions) {
-  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<OwnerSearch> search, OwnerSearch::Open(bus));
+  DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<LeaderSearch> search, LeaderSearch::Open(bus));
   return std::shared_ptr<LeaderWatch>(new LeaderWatch(std::move(search), std::move(journal), partitions));
 }
 
-LeaderWatch::LeaderWatch(std::unique_ptr<OwnerSearch> search, std::string journal, std::size_t partitions)
+LeaderWatch::LeaderWatch(std::unique_ptr<LeaderSearch> search, std::string journal, std::size_t partitions)
     : search_(std::move(search)),
       journal_(std::move(journal)),
       partitions_(partitions),

@@ -23,9 +23,9 @@ namespace daybook::cluster {
 // Knows who decides the partitions of which this instance has no copy. It looks at the end of their journals every two
 // seconds, and at once when somebody doubts what it says.
 //
-//   DAYBOOK_ASSIGN_OR_RETURN(auto owners, LeaderWatch::Start(bus, "payees.journal", 16));
-//   owners->Watch(PartitionId(3));
-//   const std::string address = owners->TermOf(PartitionId(3)).address;   // "" = not known yet
+//   DAYBOOK_ASSIGN_OR_RETURN(auto leaders, LeaderWatch::Start(bus, "payees.journal", 16));
+//   leaders->Watch(PartitionId(3));
+//   const std::string address = leaders->TermOf(PartitionId(3)).address;   // "" = not known yet
 //
 // Thread safety: every method from any thread. The bus outlives the thread, which ends with Stop.
 class LeaderWatch {
@@ -41,7 +41,7 @@ class LeaderWatch {
   // Takes the term that a replica reports. Such reports replace the periodic look.
   void Learn(PartitionId partition, const Term& term) ABSL_LOCKS_EXCLUDED(mu_);
 
-  // As OwnerSearch::Find. Epoch 0 until it is known.
+  // As LeaderSearch::Find. Epoch 0 until it is known.
   Term TermOf(PartitionId partition) const ABSL_LOCKS_EXCLUDED(mu_);
   // OK, or why the last look failed.
   absl::Status health() const ABSL_LOCKS_EXCLUDED(mu_);
@@ -58,12 +58,12 @@ class LeaderWatch {
     Term term;
   };
 
-  LeaderWatch(std::unique_ptr<OwnerSearch> search, std::string journal, std::size_t partitions);
+  LeaderWatch(std::unique_ptr<LeaderSearch> search, std::string journal, std::size_t partitions);
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   // The partition to look at now, if there is one.
   std::optional<std::size_t> TakeDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
-  const std::unique_ptr<OwnerSearch> search_;  // used by the thread
+  const std::unique_ptr<LeaderSearch> search_;  // used by the thread
   const std::string journal_;
   mutable absl::Mutex mu_;
   std::vector<Watched> partitions_ ABSL_GUARDED_BY(mu_);

@@ -16,7 +16,7 @@ namespace {
 
 constexpr absl::Duration kNextStep = absl::Milliseconds(100);
 constexpr absl::Duration kWhileReading = absl::Milliseconds(10);
-// Nobody waits for what the copy lacks, but the next owner. Larger pieces cost much less, with a reader for each copy.
+// Nobody waits for what the copy lacks, but the next leader. Larger pieces cost much less, with a reader for each copy.
 constexpr absl::Duration kFetchWait = absl::Milliseconds(100);
 constexpr std::size_t kFetchBytes = 1 << 20;
 // After something that failed, or that other instances are not ready for.
@@ -28,15 +28,15 @@ constexpr int kBarrierBits = 40;
 }  // namespace
 
 MovableReplica::MovableReplica(MovableReplicaOptions options, bus::Bus& bus, bus::Producer& producer,
-                               std::shared_ptr<LeaderWatch> owners, MovingStore& store)
+                               std::shared_ptr<LeaderWatch> leaders, MovingStore& store)
     : options_(std::move(options)),
       bus_(bus),
       producer_(producer),
-      owners_(std::move(owners)),
+      leaders_(std::move(leaders)),
       store_(store),
       partition_(options_.replica.partition, store) {
   store_.Use(options_.elsewhere);
-  owners_->Watch(number());
+  leaders_->Watch(number());
   thread_ = daybook::internal::StartThread("replica-copy", [this](const std::stop_token& stop) { Run(stop); });
 }
 
@@ -96,9 +96,9 @@ std::shared_ptr<store::EventStore> MovableReplica::copy() {
   return copy == nullptr ? nullptr : std::shared_ptr<store::EventStore>(copy, copy->store.get());
 }
 
-runtime::Owner MovableReplica::owner() const {
-  if (const std::shared_ptr<Copy> copy = Complete()) return copy->replica->owner();
-  const Term term = owners_->TermOf(number());
+runtime::Leader MovableReplica::leader() const {
+  if (const std::shared_ptr<Copy> copy = Complete()) return copy->replica->leader();
+  const Term term = leaders_->TermOf(number());
   return {.term = term.writer, .address = term.address, .is_here = false};
 }
 
@@ -144,8 +144,8 @@ PartitionState MovableReplica::state() const {
     state.kind = kind;
   }
   if (state.kind == Kind::kNone) {
-    state.term = owners_->TermOf(number());
-    if (copy == nullptr) state.copy.connection = owners_->health();
+    state.term = leaders_->TermOf(number());
+    if (copy == nullptr) state.copy.connection = leaders_->health();
   }
   state.partition = number();
   state.health = health();
@@ -201,7 +201,7 @@ MovableReplica::Step MovableReplica::NextStep() const {
   if (!failure_.ok()) return Step::kNothing;
   const bool has_settled = MonotonicNow() - needed_since_ >= options_.move_after;
   if (need_ == Need::kNone) {
-    const bool is_free = copy_ == nullptr || (!assigned_ && !copy_->replica->is_owner());
+    const bool is_free = copy_ == nullptr || (!assigned_ && !copy_->replica->is_leader());
     const bool is_sound = damage().ok();
     // Until it is removed, it follows the journal, because it may become the last sound replica.
     if (is_on_disk && is_sound && copy_ == nullptr) return Step::kGet;
@@ -236,7 +236,7 @@ bool MovableReplica::CatchUp(Replica& replica, const std::function<bool()>& is_o
   for (; replica.health().ok() && !is_over(); daybook::internal::Sleep(kWhileReading)) {
     if (!end && replica.follower().has_caught_up()) end = replica.RequestBarrier();
     // A journal that was recreated a moment ago would give an empty replica, which must not lead.
-    if (end && replica.HasReachedBarrier(*end) && replica.follower().term().epoch >= owners_->TermOf(number()).epoch)
+    if (end && replica.HasReachedBarrier(*end) && replica.follower().term().epoch >= leaders_->TermOf(number()).epoch)
       return true;
     if (MonotonicNow() < log_at) continue;
     log_at = MonotonicNow() + kProgressInterval;
@@ -307,7 +307,7 @@ absl::Status MovableReplica::Get(const std::stop_token& stop) {
 absl::Status MovableReplica::Use(const std::shared_ptr<Copy>& copy) {
   DAYBOOK_RETURN_IF_ERROR(partition_.Use(std::shared_ptr<runtime::Partition>(copy, &copy->replica->partition())));
   store_.Use(std::shared_ptr<store::EventStore>(copy, copy->store.get()));
-  owners_->Forget(number());
+  leaders_->Forget(number());
   absl::MutexLock lock(&mu_);
   copy_ = copy;
   RenewBarriers();
@@ -319,7 +319,7 @@ absl::Status MovableReplica::Use(const std::shared_ptr<Copy>& copy) {
 }
 
 absl::Status MovableReplica::Replace(const std::stop_token& stop) {
-  owners_->Watch(number());
+  leaders_->Watch(number());
   const auto close_if = [this](const auto& is_due) {
     std::shared_ptr<Copy> copy;
     {
@@ -355,14 +355,14 @@ absl::Status MovableReplica::Release(std::shared_ptr<Copy> copy) {
 
 absl::Status MovableReplica::Remove() {
   if (options_.copies_elsewhere() < options_.copies) return absl::OkStatus();  // later
-  // Without the copy, reads go to the owner that the watch knows. It has not looked since the copy was made.
-  owners_->Watch(number());
-  if (owners_->TermOf(number()).writer != owner().term) return absl::OkStatus();  // later
+  // Without the copy, reads go to the leader that the watch knows. It has not looked since the copy was made.
+  leaders_->Watch(number());
+  if (leaders_->TermOf(number()).writer != leader().term) return absl::OkStatus();  // later
   std::shared_ptr<Copy> copy;
   {
     absl::MutexLock lock(&mu_);
     if (!failure_.ok()) return absl::OkStatus();
-    if (need_ != Need::kNone || assigned_ || (copy_ != nullptr && copy_->replica->is_owner())) return absl::OkStatus();
+    if (need_ != Need::kNone || assigned_ || (copy_ != nullptr && copy_->replica->is_leader())) return absl::OkStatus();
     closed_damage_ = absl::OkStatus();
     copy.swap(copy_);
     RenewBarriers();

@@ -71,7 +71,7 @@ struct MovableReplicaOptions {
 };
 
 // A partition of which this instance has a copy while it needs one. It gets the copy from a peer or the journal,
-// and uses it once it is complete: until then, the former owner continues. What is no longer needed is removed, but
+// and uses it once it is complete: until then, the former leader continues. What is no longer needed is removed, but
 // only later, so that a restart of an instance moves nothing. A damaged copy stays until its replacement is verified.
 //
 // Thread safety: every method from any thread. Everything given outlives it.
@@ -85,7 +85,7 @@ class MovableReplica final : public HostedPartition {
   };
 
   MovableReplica(MovableReplicaOptions options, bus::Bus& bus, bus::Producer& producer,
-                 std::shared_ptr<LeaderWatch> owners, MovingStore& store);
+                 std::shared_ptr<LeaderWatch> leaders, MovingStore& store);
   ~MovableReplica() override;
 
   void SetNeed(Need need) ABSL_LOCKS_EXCLUDED(mu_);
@@ -102,7 +102,7 @@ class MovableReplica final : public HostedPartition {
   absl::Status health() const override ABSL_LOCKS_EXCLUDED(mu_);
   void Stop(absl::Duration grace) override ABSL_LOCKS_EXCLUDED(mu_);
 
-  runtime::Owner owner() const override ABSL_LOCKS_EXCLUDED(mu_);
+  runtime::Leader leader() const override ABSL_LOCKS_EXCLUDED(mu_);
   // Without a replica, the leader is asked. A barrier stays valid when the replica comes or goes.
   std::uint64_t RequestBarrier() override ABSL_LOCKS_EXCLUDED(mu_);
   bool HasReachedBarrier(std::uint64_t asked) const override ABSL_LOCKS_EXCLUDED(mu_);
@@ -140,7 +140,7 @@ class MovableReplica final : public HostedPartition {
   const MovableReplicaOptions options_;
   bus::Bus& bus_;
   bus::Producer& producer_;
-  const std::shared_ptr<LeaderWatch> owners_;
+  const std::shared_ptr<LeaderWatch> leaders_;
   MovingStore& store_;
   runtime::MovingPartition partition_;
 

@@ -39,13 +39,13 @@ v1::Share DutiesOf(const InstanceOptions& options) {
   return share;
 }
 
-void LearnLeaders(const v1::Share& share, LeaderWatch& owners) {
+void LearnLeaders(const v1::Share& share, LeaderWatch& leaders) {
   PartitionId partition;
   for (const v1::Share::Partition& held : share.partitions()) {
     if (const auto writer = Uuid::FromBytes(held.writer())) {
       const Term term = {WriterEpoch(held.epoch()), *writer, RecordNumber(1), bus::Generation(held.generation()),
                          held.leader()};
-      owners.Learn(partition, term);
+      leaders.Learn(partition, term);
     }
     partition = partition.Next();
   }
@@ -94,12 +94,12 @@ Placer::Placer(const InstanceOptions& options, Peers& peers, ProgressWatch& prog
   peers_.SetShare(duties_);  // a report without a share is refused
 }
 
-absl::Status Placer::Start(std::string address, std::vector<HostedPartition*> partitions, LeaderWatch* owners,
+absl::Status Placer::Start(std::string address, std::vector<HostedPartition*> partitions, LeaderWatch* leaders,
                            Refuse refuse) {
   const absl::MutexLock lock(&mu_);
   address_ = std::move(address);
   partitions_ = std::move(partitions);
-  owners_ = owners;
+  leaders_ = leaders;
   refuse_ = std::move(refuse);
   for (PartitionId id; id.value() < partitions_.size(); id = id.Next()) {
     own_.add_partitions()->set_is_wanted(options_.copies == 0 || options_.folders.has(id));
@@ -187,7 +187,7 @@ void Placer::ObserveReplicas() {
     if (replica == nullptr) state = {};
     held.set_has_files(replica != nullptr || options_.folders.has(id));
     held.set_is_complete(replica != nullptr && state.health.ok());
-    held.set_is_leader(state.is_owner);
+    held.set_is_leader(state.is_leader);
     held.set_is_replaying(options_.copies > 0 && replica != nullptr &&
                           static_cast<MovingStore&>(hosted.partition().store()).is_being_replayed());
     held.set_epoch(state.term.epoch.value());
@@ -217,7 +217,7 @@ void Placer::TimeShortages(const Shares& heard) {
 
 void Placer::TakeShares(const Shares& heard) {
   for (const auto& [address, share] : heard) {
-    if (owners_ != nullptr) LearnLeaders(share, *owners_);
+    if (leaders_ != nullptr) LearnLeaders(share, *leaders_);
     if (own_.generation() < 0 || share.generation() != own_.generation()) continue;
     v1::Share& known = members_[address];
     if (share.sequence() >= known.sequence()) known = share;  // a request can overtake a response

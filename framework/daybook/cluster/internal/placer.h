@@ -41,8 +41,9 @@ class Placer {
   // The options outlive it, and the rest must be usable until Stop.
   Placer(const InstanceOptions& options, Peers& peers, ProgressWatch& progress);
 
-  // The partitions must be usable until Stop. With options.copies, they are MovingCopies, and `owners` is set.
-  absl::Status Start(std::string address, std::vector<HostedPartition*> partitions, LeaderWatch* owners, Refuse refuse);
+  // The partitions must be usable until Stop. With options.copies, they are MovingCopies, and `leaders` is set.
+  absl::Status Start(std::string address, std::vector<HostedPartition*> partitions, LeaderWatch* leaders,
+                     Refuse refuse);
   void Stop() { thread_ = {}; }
 
   // As Member::Proposed.
@@ -89,7 +90,7 @@ class Placer {
   ProgressWatch& progress_;
   std::string address_;
   std::vector<HostedPartition*> partitions_;
-  LeaderWatch* owners_ = nullptr;
+  LeaderWatch* leaders_ = nullptr;
   Refuse refuse_;
 
   daybook::internal::Waker waker_;

@@ -26,7 +26,7 @@ constexpr absl::Duration kGenerationCounts = absl::Seconds(15);
 constexpr absl::Duration kPauseMin = absl::Milliseconds(50);
 constexpr absl::Duration kPauseMax = absl::Seconds(10);
 
-absl::Status NotOwner(const Term& term) {
+absl::Status NotLeader(const Term& term) {
   if (term.generation == kImportGeneration) {
     return WithReason(
         absl::UnavailableError("a data directory is being copied into the log: wait until that has ended"),
@@ -86,7 +86,7 @@ void Replica::Fence(const absl::Status& why) {
   fenced_ = why;
   assigned_.reset();
   drain_until_ = MonotonicNow();
-  if (!is_owner_ && commit_point_ != nullptr) commit_point_->Cancel();  // it would begin a term now
+  if (!is_leader_ && commit_point_ != nullptr) commit_point_->Cancel();  // it would begin a term now
   follower_->Interrupt();
 }
 
@@ -102,19 +102,19 @@ absl::Status Replica::damage() const {
   return options_.known_damage ? options_.known_damage(follower_->store()) : absl::OkStatus();
 }
 
-bool Replica::is_owner() const {
+bool Replica::is_leader() const {
   absl::MutexLock lock(&mu_);
-  return is_owner_;
+  return is_leader_;
 }
 
-runtime::Owner Replica::owner() const {
+runtime::Leader Replica::leader() const {
   const Term term = follower_->last_begun();
-  return {.term = term.writer, .address = term.address, .is_here = is_owner()};
+  return {.term = term.writer, .address = term.address, .is_here = is_leader()};
 }
 
 PartitionState Replica::state() const {
   PartitionState state = {.partition = options_.partition.partition,
-                          .is_owner = is_owner(),
+                          .is_leader = is_leader(),
                           .term = follower_->term(),
                           .copy = follower_->stats(),
                           .position = store().DurableWatermark(),
@@ -133,11 +133,11 @@ void Replica::Stop(absl::Duration grace) {
     absl::MutexLock lock(&mu_);
     const auto is_replaced = [this] {
       mu_.AssertReaderHeld();
-      return !is_owner_ || assigned_.has_value();
+      return !is_leader_ || assigned_.has_value();
     };
     mu_.AwaitWithTimeout(absl::Condition(&is_replaced), grace);
     is_stopping_ = true;
-    if (!is_owner_ && commit_point_ != nullptr) commit_point_->Cancel();  // it would begin a term now
+    if (!is_leader_ && commit_point_ != nullptr) commit_point_->Cancel();  // it would begin a term now
   }
   thread_.request_stop();
   follower_->Interrupt();
@@ -164,7 +164,7 @@ void Replica::Run(const std::stop_token& stop) {
 bool Replica::IsSettled() const {
   if (follower_->term().epoch == WriterEpoch()) return false;  // commands may wait for the first leader
   const absl::MutexLock lock(&mu_);
-  return is_owner_ == assigned_.has_value();
+  return is_leader_ == assigned_.has_value();
 }
 
 bool Replica::IsOver(const Term& term) const {
@@ -188,7 +188,7 @@ bool Replica::MayBegin(const Term& term) {
 
 void Replica::Tend() {
   const Term term = follower_->term();
-  if (is_owner()) {
+  if (is_leader()) {
     if (!IsOver(term)) return;
     EndTerm(kEndGrace);
     if (term.epoch == epoch_) Postpone();  // nobody has taken over
@@ -196,7 +196,7 @@ void Replica::Tend() {
   if (MayBegin(term)) {
     if (follower_->has_caught_up() && MonotonicNow() >= next_try_ && options_.may_lead()) BeginTerm();
   } else if (term.epoch != WriterEpoch()) {
-    standing_.Refuse(NotOwner(term));
+    standing_.Refuse(NotLeader(term));
   }
 }
 
@@ -242,14 +242,14 @@ void Replica::BeginTerm() {
       {{"journal", follower_->journal().ToString()}, {"epoch", static_cast<std::int64_t>(epoch_.value())}});
   absl::MutexLock lock(&mu_);
   refusal_ = absl::OkStatus();
-  is_owner_ = true;
+  is_leader_ = true;
 }
 
 void Replica::EndTerm(absl::Duration grace) {
   JournalCommitPoint* commit_point = nullptr;
   {
     absl::MutexLock lock(&mu_);
-    if (!std::exchange(is_owner_, false)) return;
+    if (!std::exchange(is_leader_, false)) return;
     commit_point = commit_point_.get();
   }
   {

@@ -31,7 +31,7 @@ struct ReplicaOptions {
   FollowerOptions follower;
   runtime::PartitionOptions partition;
   std::string address;  // where this instance takes commands from the others
-  // How long an owner continues after the group has given its partition to another instance, if that does not begin.
+  // How long a leader continues after the group has given its partition to another instance, if that does not begin.
   absl::Duration drain_timeout = absl::Seconds(10);
   std::size_t partitions = 0;  // see JournalCommitPointOptions
   // No term begins while this returns false. It is called on the replica's thread.
@@ -42,14 +42,14 @@ struct ReplicaOptions {
   std::function<absl::Status(store::EventStore&)> known_damage = {};
 };
 
-// One partition on one instance: its copy, and, while this instance is the owner, the partition that decides.
+// One partition on one instance: its copy, and, while this instance is the leader, the partition that decides.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto replica, Replica::Open(options, bus, *producer, *store));
 //   Executor<Payee> payees(replica->partition());
 //   replica->Assign(generation);     // the group proposes this instance: Member does that
 //
-// The journal decides who the owner is, and the group only proposes one. An assigned instance begins a term if the
-// present one is of an older generation, or if it was its own and has failed. Until then the former owner continues.
+// The journal decides who the leader is, and the group only proposes one. An assigned instance begins a term if the
+// present one is of an older generation, or if it was its own and has failed. Until then the former leader continues.
 // Kafka forgets the generations of a group that was empty for minutes. So an instance that stays assigned begins after
 // some seconds, whatever the generation is.
 //
@@ -68,12 +68,12 @@ class Replica final : public HostedPartition {
   // Where this instance takes commands from the others, if that was not known at Open. Before Assign.
   void Announce(std::string address) override;
   void Assign(bus::Generation generation) override;
-  // The owner continues until another instance begins, or drain_timeout has passed.
+  // The leader continues until another instance begins, or drain_timeout has passed.
   void Unassign() override;
   void Fence(const absl::Status& why) override;
 
-  // For executors. It stays while terms come and go. If another instance is the owner, commands are refused with
-  // kUnavailable, reason NOT_OWNER, and the message says where the owner is.
+  // For executors. It stays while terms come and go. If another instance is the leader, commands are refused with
+  // kUnavailable, reason NOT_OWNER, and the message says where the leader is.
   runtime::Partition& partition() override { return standing_; }
   const Follower& follower() const { return *follower_; }
   const store::EventStore& store() const { return follower_->store(); }
@@ -82,16 +82,16 @@ class Replica final : public HostedPartition {
   PartitionState state() const override;
   // Waits until the copy has all that the journal holds now. kDeadlineExceeded.
   absl::Status CatchUp(absl::Duration timeout) { return follower_->ReadToEnd(timeout); }
-  bool is_owner() const;
-  runtime::Owner owner() const override;
+  bool is_leader() const;
+  runtime::Leader leader() const override;
   std::uint64_t RequestBarrier() override { return follower_->AskEnd(); }
   bool HasReachedBarrier(std::uint64_t asked) const override { return follower_->HasReadTo(asked); }
-  // OK, or why the copy has stopped. Then this instance cannot be the owner again before a restart.
+  // OK, or why the copy has stopped. Then this instance cannot be the leader again before a restart.
   absl::Status health() const override;
   // As in PartitionState.
   absl::Status damage() const;
 
-  // Ends the term and the copy. After Unassign the owner first waits for another instance to begin. `grace` is for
+  // Ends the term and the copy. After Unassign the leader first waits for another instance to begin. `grace` is for
   // both.
   void Stop(absl::Duration grace) override;
 
@@ -126,7 +126,7 @@ class Replica final : public HostedPartition {
   absl::Status fenced_ ABSL_GUARDED_BY(mu_);
   absl::Status refusal_ ABSL_GUARDED_BY(mu_);  // by the brokers, of the term that this instance tries to begin
   bool is_stopping_ ABSL_GUARDED_BY(mu_) = false;
-  bool is_owner_ ABSL_GUARDED_BY(mu_) = false;
+  bool is_leader_ ABSL_GUARDED_BY(mu_) = false;
   // Of the present term, or of one that is to begin. Changed by the replica's thread only.
   std::unique_ptr<JournalCommitPoint> commit_point_ ABSL_GUARDED_BY(mu_);
 

@@ -66,7 +66,7 @@ TEST_F(FollowerTest, AnUnknownVersionStopsTheCopyAndIsNotSkipped) {
     EXPECT_THAT(std::string(status.message()), HasSubstr("update this instance"));
   }
   EXPECT_EQ(b.Log(), "1");
-  // The owner commits nothing that its own copy cannot follow.
+  // The leader commits nothing that its own copy cannot follow.
   EXPECT_FALSE(a.Write("x", "2").ok());
   b.Restart();
   EXPECT_FALSE(b.follower().ReadToEnd(kLong).ok());
@@ -95,10 +95,10 @@ TEST_F(FollowerTest, ABrokerThatIsLateIsNotKeptBusyWithQuestions) {
   const auto store = store::NewMemoryEventStore();
   const auto follower = *Follower::Open({.journal = Journal()}, std::move(reader), *store);
   const auto producer = *bus_->NewProducer({.name = "journal"});
-  JournalCommitPoint owner({}, *follower, *producer);
-  ASSERT_TRUE(owner.Begin().ok());
+  JournalCommitPoint leader({}, *follower, *producer);
+  ASSERT_TRUE(leader.Begin().ok());
   late.is_late = true;
-  ASSERT_TRUE(owner.Confirm().ok());
+  ASSERT_TRUE(leader.Confirm().ok());
   const int before = late.questions;
   for (int i = 0; i < 40; ++i) ASSERT_TRUE(follower->ReadOn(absl::ZeroDuration()).ok());
   EXPECT_EQ(late.questions, before);
@@ -176,7 +176,7 @@ class LostRecordsTest : public ::testing::Test {
   const std::unique_ptr<bus::Bus> bus_b_ = journal_.NewBus(1);
 };
 
-TEST_F(LostRecordsTest, TheOwnerConfirmsNothingAfterTheLoss) {
+TEST_F(LostRecordsTest, TheLeaderConfirmsNothingAfterTheLoss) {
   OnePartition a(*bus_a_);
   a.Begin();
   ASSERT_TRUE(a.Write("x", "1").ok());

@@ -119,7 +119,7 @@ TEST_F(InstanceTest, APauseForABackupReachesTheOtherLeaders) {
   ASSERT_TRUE(testing::Eventually([&] { return asking.OtherCopies().size() == 2; }));
   asking.Leave();
   ASSERT_TRUE(
-      testing::Eventually([&] { return std::ranges::none_of(asking.Partitions(), &PartitionState::is_owner); }));
+      testing::Eventually([&] { return std::ranges::none_of(asking.Partitions(), &PartitionState::is_leader); }));
   Expect(AnyNode(1)->Do(0, runtime::Deposit(1)));
   EXPECT_TRUE(testing::Eventually([&] {
     const absl::Duration begun = MonotonicNow();
@@ -226,7 +226,7 @@ std::unique_ptr<bus::Bus> NewBusWithJournal() {
 
 bool ComesToLead(Node& node, int partitions) {
   return testing::Eventually(
-      [&] { return std::ranges::count(node.instance().Partitions(), true, &PartitionState::is_owner) == partitions; });
+      [&] { return std::ranges::count(node.instance().Partitions(), true, &PartitionState::is_leader) == partitions; });
 }
 
 // Its producers fail while `refuses` is set.

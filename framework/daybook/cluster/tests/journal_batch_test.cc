@@ -47,7 +47,7 @@ TEST(JournalBatchTest, EveryRowComesBack) {
 }
 
 // A copy whose stream is at another revision is not equal, and must notice.
-TEST(JournalBatchTest, ACopyExpectsTheRevisionThatTheOwnerHad) {
+TEST(JournalBatchTest, ACopyExpectsTheRevisionThatTheLeaderHad) {
   const absl::StatusOr<store::Batch> copy =
       DecodeBatch(EncodeBatch(FullBatch(), Position(11), std::vector<Revision>{Revision(0), Revision(7)}));
   ASSERT_TRUE(copy.ok()) << copy.status();

@@ -44,7 +44,7 @@ TEST_F(JournalCommitPointTest, TheLastToBeginOwnsThePartitionAndTheOthersAreTold
   a.Begin();
   ASSERT_TRUE(a.Write("x", "1").ok());
   EXPECT_EQ(b.Begin(), WriterEpoch(2));
-  EXPECT_EQ(b.Log(), "1");  // all that the former owner has committed
+  EXPECT_EQ(b.Log(), "1");  // all that the former leader has committed
   const absl::Status late = a.Write("x", "late").status();
   EXPECT_EQ(late.code(), absl::StatusCode::kAborted);
   EXPECT_EQ(ReasonOf(late), "TERM_OVER");
@@ -102,8 +102,8 @@ TEST_F(JournalCommitPointTest, ACancelledTermIsOver) {
   EXPECT_EQ(a.Write("x", "1").status().code(), absl::StatusCode::kCancelled);
 }
 
-// Follower and owner read the same partition of the journal at the same time.
-TEST_F(JournalCommitPointTest, TheOwnersFollowerReadsAlong) {
+// Follower and leader read the same partition of the journal at the same time.
+TEST_F(JournalCommitPointTest, TheLeadersFollowerReadsAlong) {
   OnePartition a(*bus_, {.record_bytes_max = 200});
   OnePartition b(*bus_);
   a.Begin();

@@ -19,7 +19,7 @@
 namespace daybook::cluster {
 namespace {
 
-// A journal as instances write it: somebody begins each term, several may try at the same time, and a former owner
+// A journal as instances write it: somebody begins each term, several may try at the same time, and a former leader
 // writes one more batch.
 class JournalLeaderTest : public ::testing::Test {
  protected:
@@ -31,7 +31,7 @@ class JournalLeaderTest : public ::testing::Test {
 
   void SetUp() override {
     MakeJournal(*bus_);
-    search_ = *OwnerSearch::Open(*bus_);
+    search_ = *LeaderSearch::Open(*bus_);
   }
 
   void Send(const JournalRecord& record) {
@@ -62,7 +62,7 @@ class JournalLeaderTest : public ::testing::Test {
   }
 
   const std::unique_ptr<bus::Bus> bus_ = bus::NewMemoryBus();
-  std::unique_ptr<OwnerSearch> search_;
+  std::unique_ptr<LeaderSearch> search_;
   JournalRules rules_;  // reads everything
   std::uint64_t writers_ = 0;
 };
@@ -82,7 +82,7 @@ TEST_F(JournalLeaderTest, ItIsFoundWhereverItsTermHasBegun) {
   ExpectFound();
 }
 
-TEST_F(JournalLeaderTest, ALateAttemptBehindAVoidBatchIsNotTakenForTheOwner) {
+TEST_F(JournalLeaderTest, ALateAttemptBehindAVoidBatchIsNotTakenForTheLeader) {
   Writer first = Open(WriterEpoch(1));
   Open(WriterEpoch(2));
   Write(first, 3);
@@ -91,7 +91,7 @@ TEST_F(JournalLeaderTest, ALateAttemptBehindAVoidBatchIsNotTakenForTheOwner) {
 }
 
 // As when a network is repaired: each instance that was cut off still had a record to send.
-TEST_F(JournalLeaderTest, LateRecordsOfEarlierTermsDoNotHideTheOwner) {
+TEST_F(JournalLeaderTest, LateRecordsOfEarlierTermsDoNotHideTheLeader) {
   Writer first = Open(WriterEpoch(1));
   Writer second = Open(WriterEpoch(2));
   Open(WriterEpoch(3));
@@ -104,22 +104,22 @@ TEST_F(JournalLeaderTest, LateRecordsOfEarlierTermsDoNotHideTheOwner) {
   ExpectFound();
 }
 
-TEST_F(JournalLeaderTest, ItIsWhoReadsEverythingTakesForTheOwner) {
+TEST_F(JournalLeaderTest, ItIsWhoReadsEverythingTakesForTheLeader) {
   const std::uint64_t seed = std::random_device()();
   std::cout << "seed " << seed << "\n";
   std::mt19937_64 random(seed);
-  std::vector<Writer> owners = {Open(WriterEpoch(1))};
+  std::vector<Writer> leaders = {Open(WriterEpoch(1))};
   for (int step = 0; step < 300; ++step) {
     const std::uint64_t chance = random() % 100;
     if (chance < 10) {
-      const WriterEpoch next = owners.back().epoch.Next();
-      Writer former = owners.back();
-      owners.push_back(Open(next));
+      const WriterEpoch next = leaders.back().epoch.Next();
+      Writer former = leaders.back();
+      leaders.push_back(Open(next));
       if (random() % 2 == 0) Open(next);
       if (random() % 2 == 0) Write(former, static_cast<int>(random() % 3) + 1);
       if (random() % 4 == 0) Open(next);
     } else {
-      Write(owners.back(), chance < 20 ? 12 : 1);
+      Write(leaders.back(), chance < 20 ? 12 : 1);
     }
     ExpectFound();
   }

@@ -66,7 +66,7 @@ class Node {
   store::EventStore& store(std::size_t partition) { return *stores_[partition]; }
   int owned() const {
     int owned = 0;
-    for (const auto& replica : replicas_) owned += replica->is_owner() ? 1 : 0;
+    for (const auto& replica : replicas_) owned += replica->is_leader() ? 1 : 0;
     return owned;
   }
 
@@ -123,7 +123,7 @@ class MemberTest : public ::testing::Test {
   std::uint64_t sent_ = 0;
 };
 
-TEST_F(MemberTest, EachPartitionHasOneOwnerAndTheOthersSayWhereItIs) {
+TEST_F(MemberTest, EachPartitionHasOneLeaderAndTheOthersSayWhereItIs) {
   for (int i = 0; i < 40; ++i) Deposit();
   EXPECT_TRUE(testing::Eventually([&] {
     int owned = 0;
@@ -132,7 +132,7 @@ TEST_F(MemberTest, EachPartitionHasOneOwnerAndTheOthersSayWhereItIs) {
   }));
   int refused = 0;
   for (const auto& node : nodes_) {
-    if (node->replica(0).is_owner()) continue;
+    if (node->replica(0).is_leader()) continue;
     const absl::Status status = node->accounts(0).ExecuteAndWait("1", runtime::Deposit(1), {}).status();
     EXPECT_EQ(ReasonOf(status), "NOT_OWNER");
     EXPECT_NE(std::string(status.message()).find(":7000"), std::string::npos) << status;
@@ -142,7 +142,7 @@ TEST_F(MemberTest, EachPartitionHasOneOwnerAndTheOthersSayWhereItIs) {
   CheckCopies();
 }
 
-// So a new owner does not have to load each aggregate from its first event.
+// So a new leader does not have to load each aggregate from its first event.
 TEST_F(MemberTest, AllCopiesHaveTheSnapshots) {
   for (int i = 0; i < 450; ++i) Deposit();
   const StreamId stream("account", "1");

@@ -342,7 +342,7 @@ TEST_F(OneMovableReplicaTest, APeersFilesAreKeptUntilEnoughOtherReplicasAreVerif
   EXPECT_EQ(folders_.count(), 1U);
 }
 
-TEST_F(OneMovableReplicaTest, TheOwnerIsNotForgottenWithTheCopy) {
+TEST_F(OneMovableReplicaTest, TheLeaderIsNotForgottenWithTheCopy) {
   BeginTermAt("former");
   MovableReplicaOptions options;
   options.replica.follower.journal = Journal();
@@ -355,14 +355,14 @@ TEST_F(OneMovableReplicaTest, TheOwnerIsNotForgottenWithTheCopy) {
   copy.SetNeed(MovableReplica::Need::kSoon);
   ASSERT_TRUE(testing::Eventually([&] { return copy.copy() != nullptr; }));
   BeginTermAt("present");
-  ASSERT_TRUE(testing::Eventually([&] { return copy.owner().address == "present"; }));
+  ASSERT_TRUE(testing::Eventually([&] { return copy.leader().address == "present"; }));
   copy.SetNeed(MovableReplica::Need::kNone);
-  std::set<std::string> owners;
+  std::set<std::string> leaders;
   EXPECT_TRUE(testing::Eventually([&] {
-    owners.insert(copy.owner().address);
+    leaders.insert(copy.leader().address);
     return folders_.count() == 0;
   }));
-  EXPECT_EQ(owners, std::set<std::string>{"present"});
+  EXPECT_EQ(leaders, std::set<std::string>{"present"});
 }
 
 }  // namespace

@@ -56,7 +56,7 @@ class PeerReplica final : public HostedPartition {
   PartitionState state() const override { return {}; }
   absl::Status health() const override { return absl::OkStatus(); }
   void Stop(absl::Duration /*grace*/) override {}
-  runtime::Owner owner() const override { return {}; }
+  runtime::Leader leader() const override { return {}; }
 
   const std::shared_ptr<store::EventStore> log = store::NewMemoryEventStore();
   std::atomic<std::uint64_t> barriers = 0;

@@ -102,7 +102,7 @@ class PlacerTest : public ::testing::Test {
   Counts Led() const {
     Counts led;
     for (const auto& [number, node] : nodes_)
-      led.push_back(std::ranges::count(node.instance->Partitions(), true, &PartitionState::is_owner));
+      led.push_back(std::ranges::count(node.instance->Partitions(), true, &PartitionState::is_leader));
     return led;
   }
   Counts Stored() const {
@@ -311,7 +311,7 @@ TEST_P(MismatchTest, StalledWorkMovesItsPartitionOnlyToAHolderThatCanDoIt) {
   const auto first = internal::InstanceAccess::Watch(Start(0), work[0].Describe());
   const auto second = internal::InstanceAccess::Watch(Start(1), work[1].Describe());
   ASSERT_TRUE(Reaches({1, 1}));
-  const auto leads = [&](int number) { return nodes_[number].instance->Partitions()[0].is_owner; };
+  const auto leads = [&](int number) { return nodes_[number].instance->Partitions()[0].is_leader; };
   const int other = leads(0) ? 1 : 0;
   work[0].is_broken = work[1].is_broken = true;
   ASSERT_TRUE(testing::Eventually([&] { return work[other].probes > 10; }));

@@ -125,7 +125,7 @@ class Node {
   std::size_t OwnedPartitions() const {
     const std::vector<PartitionState> all = instance_->Partitions();
     return static_cast<std::size_t>(
-        std::count_if(all.begin(), all.end(), [](const PartitionState& one) { return one.is_owner; }));
+        std::count_if(all.begin(), all.end(), [](const PartitionState& one) { return one.is_leader; }));
   }
   const std::vector<store::EventStore*>& logs() const { return logs_; }
 

@@ -49,7 +49,7 @@ class ReplicaTagsTest : public ::testing::Test {
     replica.Assign(bus::Generation(++generation_));
     EXPECT_TRUE(testing::Eventually([&] {
       for (const auto& each : replicas_) {
-        if (each->is_owner() != (each.get() == &replica)) return false;
+        if (each->is_leader() != (each.get() == &replica)) return false;
       }
       return true;
     }));
@@ -72,7 +72,7 @@ class ReplicaTagsTest : public ::testing::Test {
   int key_ = 0;
 };
 
-TEST_F(ReplicaTagsTest, EveryOwnerFindsWhatAReleaseWithoutTagsHasWritten) {
+TEST_F(ReplicaTagsTest, EveryLeaderFindsWhatAReleaseWithoutTagsHasWritten) {
   Replica& old = Add<Unnamed>();
   Replica& first = Add<Named>();
   Replica& second = Add<Named>();
@@ -104,9 +104,9 @@ TEST_F(ReplicaTagsTest, AFailoverReadsNoEventThatTheJournalHasWithTags) {
   TakeOver(old);
   ASSERT_TRUE(Commits<Unnamed>(old, runtime::Open("ada")));
   for (int round = 0; round < 4; ++round) {
-    Replica& owner = round % 2 == 0 ? first : second;
-    EXPECT_EQ(TakeOver(owner), round < 2 ? 1 : 0) << round;
-    ASSERT_TRUE(Commits<Named>(owner, runtime::Open(std::to_string(round))));
+    Replica& leader = round % 2 == 0 ? first : second;
+    EXPECT_EQ(TakeOver(leader), round < 2 ? 1 : 0) << round;
+    ASSERT_TRUE(Commits<Named>(leader, runtime::Open(std::to_string(round))));
   }
 }
 

@@ -130,7 +130,7 @@ class Simulation {
     std::unique_ptr<store::EventStore> store;
     std::unique_ptr<bus::Producer> producer;
     std::unique_ptr<Follower> follower;
-    // While it believes that it is the owner.
+    // While it believes that it is the leader.
     std::unique_ptr<WitnessedCommitPoint> commit_point;
     std::unique_ptr<runtime::Partition> partition;
     std::unique_ptr<runtime::Executor<Account>> accounts;
@@ -384,7 +384,7 @@ TEST_F(SimulationTest, ReachesEveryKindOfVoidRecord) {
   std::cout << answered << " answers and " << refused << " refusals in " << all.term.epoch.value() << " terms\n";
 }
 
-// Each rule that keeps owners apart is needed: without it, a fault shows.
+// Each rule that keeps leaders apart is needed: without it, a fault shows.
 class LeftOutRuleTest : public SimulationTest, public ::testing::WithParamInterface<const char*> {};
 
 TEST_P(LeftOutRuleTest, IsNoticed) {

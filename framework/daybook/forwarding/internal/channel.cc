@@ -5,7 +5,7 @@
 namespace daybook::forwarding {
 namespace {
 
-// A new owner is usually noticed earlier.
+// A new leader is usually noticed earlier.
 constexpr int kPingEveryMs = 2000;
 constexpr int kReconnectMaxMs = 500;
 // An instance may come back with another IP address. The name is resolved again only after a connection has failed.

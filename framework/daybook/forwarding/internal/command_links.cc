@@ -59,7 +59,7 @@ absl::Status ErrorOfEnded(const std::string& address, const ::grpc::Status& ende
   return WithReason(absl::UnavailableError(absl::StrCat(address, ": ", status.message())), "NOT_OWNER");
 }
 
-// One call to an owner, which lasts until it breaks. Commands that come while others are being written leave together.
+// One call to a leader, which lasts until it breaks. Commands that come while others are being written leave together.
 class Stream final : public ::grpc::ClientBidiReactor<v1::ForwardedCommands, v1::ForwardedAnswers> {
  public:
   Stream(Stub& stub, std::string address, const CommandLinksOptions& options)

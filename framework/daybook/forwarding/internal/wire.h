@@ -27,7 +27,7 @@ void ToWire(const runtime::CommandMessage& command, absl::Time now, v1::Forwarde
 absl::StatusOr<runtime::CommandMessage> FromWire(const v1::ForwardedCommand& wire, absl::Time now);
 
 void ToWire(const absl::StatusOr<runtime::CommandOutcome>& outcome, v1::ForwardedAnswer& wire);
-// What the owner has answered to the command `id`. kDataLoss: it cannot be read.
+// What the leader has answered to the command `id`. kDataLoss: it cannot be read.
 absl::StatusOr<runtime::CommandOutcome> FromWire(const v1::ForwardedAnswer& wire, CommandId id);
 
 }  // namespace daybook::forwarding

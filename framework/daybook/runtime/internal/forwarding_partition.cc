@@ -25,11 +25,11 @@ using Requests = std::vector<std::unique_ptr<internal::Request>>;
 constexpr absl::Duration kLook = absl::Milliseconds(10);
 // The same while all commands are in flight. They need this thread only after a failover, or at their deadline.
 constexpr absl::Duration kLookInFlight = absl::Milliseconds(100);
-// Before a command is sent to the same owner again.
-constexpr absl::Duration kSameOwnerAgain = absl::Milliseconds(100);
+// Before a command is sent to the same leader again.
+constexpr absl::Duration kSameLeaderAgain = absl::Milliseconds(100);
 constexpr absl::Duration kQueueFullRetryAfter = absl::Milliseconds(250);
 
-// Errors of an attempt that say nothing about the command: another owner, or the same one later, may carry it out.
+// Errors of an attempt that say nothing about the command: another leader, or the same one later, may carry it out.
 constexpr std::array<std::string_view, 9> kAttemptFailed = {
     "NOT_OWNER",          "NO_OWNER",  "COPY_STOPPED", "COMMAND_SERVICE_AWAY", "STOPPING",
     "PARTITION_POISONED", "TERM_OVER", "FATE_UNKNOWN", "LINK_BROKEN"};
@@ -49,7 +49,7 @@ bool SaysNothing(const internal::Request& request, const absl::Status& status) {
   return AttemptFailed(status) || (request.may_be_done && undecided);
 }
 
-// For an attempt whose fate is unknown. If the conditions refused, the owner was only asked, and has written nothing.
+// For an attempt whose fate is unknown. If the conditions refused, the leader was only asked, and has written nothing.
 void NoteUnanswered(internal::Request& request, const absl::Status& refusal) {
   if (refusal.ok()) request.may_be_done = true;
 }
@@ -225,7 +225,7 @@ absl::Status ForwardingPartition::CheckRoom() const {
 }
 
 void ForwardingPartition::SubmitTogether(Requests requests) {
-  const bool all_here = shared_.owner().is_here;
+  const bool all_here = shared_.leader().is_here;
   if (!all_here) return Partition::SubmitTogether(std::move(requests));
   for (const std::unique_ptr<internal::Request>& request : requests) {
     if (request->options.passed_on != PassedOn::kNot || request->message() == nullptr) continue;
@@ -236,15 +236,15 @@ void ForwardingPartition::SubmitTogether(Requests requests) {
 }
 
 void ForwardingPartition::Route(std::unique_ptr<internal::Request> request) {
-  const Owner owner = shared_.owner();
+  const Leader leader = shared_.leader();
   // `here` asks a guard before it looks for the id, so the guard could refuse the effect of an earlier attempt. Such a
   // command is sent to this instance's own address.
-  const bool needs_look_up = request->may_be_done && request->IsGuarded() && !owner.address.empty();
-  if (owner.is_here && !needs_look_up) {
+  const bool needs_look_up = request->may_be_done && request->IsGuarded() && !leader.address.empty();
+  if (leader.is_here && !needs_look_up) {
     request->returns = returns_.get();
     return here_.Submit(std::move(request));
   }
-  if (!owner.address.empty()) return SendAway(owner, std::move(request));
+  if (!leader.address.empty()) return SendAway(leader, std::move(request));
   if (!Wait(request)) FinishStopping(std::move(request));
 }
 
@@ -273,13 +273,13 @@ std::uint64_t ForwardingPartition::NoteSent(Sent& sent) {
   return last_number_;
 }
 
-void ForwardingPartition::SendAway(const Owner& owner, std::unique_ptr<internal::Request> request) {
+void ForwardingPartition::SendAway(const Leader& leader, std::unique_ptr<internal::Request> request) {
   // A text that is not UTF-8 would make the whole message unreadable, with the commands of others.
   const absl::Status checked = internal::Committer::CheckRequest(*request);
   if (!checked.ok()) return Finish(std::move(request), checked);
   Sent sent;
   sent.request = std::move(request);
-  sent.term = owner.term;
+  sent.term = leader.term;
   CommandMessage message = MessageOf(*sent.request);
   if (HasConditions(*sent.request)) {
     const absl::Status asked = AskConditions(sent);
@@ -294,7 +294,7 @@ void ForwardingPartition::SendAway(const Owner& owner, std::unique_ptr<internal:
   }
   const std::uint64_t number = NoteSent(sent);
   if (number == 0) return FinishStopping(std::move(sent.request));
-  transport_.Execute(owner.address, std::move(message),
+  transport_.Execute(leader.address, std::move(message),
                      [this, number](absl::StatusOr<CommandOutcome> outcome) { Arrived(number, std::move(outcome)); });
   absl::MutexLock lock(&mu_);
   --callers_;
@@ -303,7 +303,7 @@ void ForwardingPartition::SendAway(const Owner& owner, std::unique_ptr<internal:
 // --- Keeping the order -----------------------------------------------------------------------------------------------
 
 bool ForwardingPartition::WaitsItsTurn(std::unique_ptr<internal::Request>& request) {
-  const bool holds_up_others = HasConditions(*request) && !shared_.owner().is_here;
+  const bool holds_up_others = HasConditions(*request) && !shared_.leader().is_here;
   absl::MutexLock lock(&mu_);
   if (is_stopping_) return false;
   if (const auto line = lines_.find(request->stream.text()); line != lines_.end()) {
@@ -349,7 +349,7 @@ void ForwardingPartition::SendLine(const std::string& stream) {
       lines_.at(stream).pop_front();
       --in_lines_;
     }
-    holds_up_others = HasConditions(*request) && !shared_.owner().is_here;
+    holds_up_others = HasConditions(*request) && !shared_.leader().is_here;
     if (holds_up_others) ReleaseLineAtAnswer(*request);
     Route(std::move(request));
   }
@@ -377,7 +377,7 @@ void ForwardingPartition::Conclude(Sent sent, absl::StatusOr<CommandOutcome> out
   bool again = SaysNothing(request, outcome.status());
   if (MayBeDone(outcome.status())) NoteUnanswered(request, sent.refusal);
   if (!sent.refusal.ok() && outcome.ok()) {
-    // The owner was only asked. The outcome of the same id counts, whatever `admits` says now. If the guard refuses, it
+    // The leader was only asked. The outcome of the same id counts, whatever `admits` says now. If the guard refuses, it
     // counts only if it is of an earlier attempt: that one has changed the aggregate.
     const bool done_before = outcome->duplicate && (request.may_be_done || !sent.guard_refuses);
     again = !done_before && WasBehind(request, *sent.seen, *outcome);
@@ -406,14 +406,14 @@ bool ForwardingPartition::Wait(std::unique_ptr<internal::Request>& request) {
   return true;
 }
 
-void ForwardingPartition::TakeDue(const Owner& owner, Requests& again, Requests& late) {
+void ForwardingPartition::TakeDue(const Leader& leader, Requests& again, Requests& late) {
   const absl::Time now = ToAbslTime(options().clock->Now());
   has_strays_ = false;
   next_deadline_ = absl::InfiniteFuture();
   for (auto at = away_.begin(); at != away_.end();) {
     Sent& sent = at->second;
     const bool is_late = sent.request->options.deadline <= now;
-    if (!is_late && sent.term == owner.term) {
+    if (!is_late && sent.term == leader.term) {
       next_deadline_ = std::min(next_deadline_, sent.request->options.deadline);
       ++at;
       continue;
@@ -451,7 +451,7 @@ bool ForwardingPartition::HasDue() const {
 void ForwardingPartition::Run() {
   absl::Duration next_try;
   while (true) {
-    const Owner owner = shared_.owner();
+    const Leader leader = shared_.leader();
     Requests again;
     Requests late;
     std::vector<std::string> released;
@@ -460,10 +460,10 @@ void ForwardingPartition::Run() {
       if (is_stopping_) return;
       released.swap(released_);
       const absl::Duration now = MonotonicNow();
-      if (owner.term != known_term_ || (now >= next_try && HasDue())) {
-        known_term_ = owner.term;
-        TakeDue(owner, again, late);
-        next_try = now + kSameOwnerAgain;
+      if (leader.term != known_term_ || (now >= next_try && HasDue())) {
+        known_term_ = leader.term;
+        TakeDue(leader, again, late);
+        next_try = now + kSameLeaderAgain;
       }
     }
     for (std::unique_ptr<internal::Request>& request : late) FinishTooLate(std::move(request));
@@ -481,8 +481,8 @@ void ForwardingPartition::Run() {
 // --- The rest --------------------------------------------------------------------------------------------------------
 
 absl::Status ForwardingPartition::health() const {
-  const Owner owner = shared_.owner();
-  if (owner.is_here || owner.address.empty()) return here_.health();
+  const Leader leader = shared_.leader();
+  if (leader.is_here || leader.address.empty()) return here_.health();
   return absl::OkStatus();
 }
 

@@ -26,7 +26,7 @@
 namespace daybook::runtime {
 
 // The instance that decides a partition.
-struct Owner {
+struct Leader {
   Uuid term;            // another one each time the partition changes hands; nil = nobody has begun yet
   std::string address;  // where it takes commands; "" = unknown
   bool is_here = false;
@@ -38,7 +38,7 @@ struct Owner {
 class SharedPartition {
  public:
   virtual ~SharedPartition() = default;
-  virtual Owner owner() const = 0;
+  virtual Leader leader() const = 0;
   // As those of Partition.
   virtual std::uint64_t RequestBarrier() = 0;
   virtual bool HasReachedBarrier(std::uint64_t asked) const = 0;
@@ -50,7 +50,7 @@ class SharedPartition {
 //   ForwardingPartition partition(replica->partition(), *replica, links);
 //   Executor<Payee> payees(partition);
 //
-// Conditions that are code (guards, CommandOptions::admits) run here, on this instance's copy. The owner then decides
+// Conditions that are code (guards, CommandOptions::admits) run here, on this instance's copy. The leader then decides
 // only if the stream is still at the revision that they saw. It also has to confirm a refusal. Such a command may have
 // to be sent again, so later ones on the same aggregate wait for its answer.
 //
@@ -58,10 +58,10 @@ class SharedPartition {
 // Invariants:
 //   1. A command is done once, however often it was sent: its id has one outcome.
 //   2. "Nothing was written" is said only if no attempt can have written. Otherwise: kUnavailable, OUTCOME_UNKNOWN.
-//   3. Commands of one thread on one aggregate keep their order, unless the owner changes or cannot be reached.
+//   3. Commands of one thread on one aggregate keep their order, unless the leader changes or cannot be reached.
 class ForwardingPartition final : public Partition {
  public:
-  // `here` takes commands while this instance is the owner. All of them outlive this object.
+  // `here` takes commands while this instance is the leader. All of them outlive this object.
   ForwardingPartition(Partition& here, SharedPartition& shared, CommandTransport& transport);
   // `may_retry` is called before each retry of a command that was certainly not executed. Its error fails the command.
   ForwardingPartition(Partition& here, SharedPartition& shared, CommandTransport& transport,
@@ -70,10 +70,10 @@ class ForwardingPartition final : public Partition {
 
   // Answers what waits, and does not stop `here`. The transport is not called after that.
   void Stop(absl::Duration grace) override;
-  // OK if an owner is known and takes commands, as far as this instance can tell.
+  // OK if a leader is known and takes commands, as far as this instance can tell.
   absl::Status health() const override;
   PartitionStats stats() const override;
-  // Inputs are read by the owner: refused elsewhere, as by `here`.
+  // Inputs are read by the leader: refused elsewhere, as by `here`.
   void StoreInput(std::shared_ptr<InputProgress> progress, OutcomeHandler done) override;
   std::uint64_t term() const override { return here_.term(); }
   std::uint64_t RequestBarrier() override { return shared_.RequestBarrier(); }
@@ -100,7 +100,7 @@ class ForwardingPartition final : public Partition {
     bool guard_refuses = false;  // then an earlier outcome is not for the caller's eyes
   };
 
-  // QUEUE_FULL if too many commands wait for an owner or its answers.
+  // QUEUE_FULL if too many commands wait for a leader or its answers.
   absl::Status CheckRoom() const;
   // True: the request waits for an earlier one on its stream, and is moved from.
   bool WaitsItsTurn(std::unique_ptr<internal::Request>& request);
@@ -112,7 +112,7 @@ class ForwardingPartition final : public Partition {
   void Route(std::unique_ptr<internal::Request> request);
   // The number under which its answer will arrive. 0, and nothing is moved: this object is stopping.
   std::uint64_t NoteSent(Sent& sent);
-  void SendAway(const Owner& owner, std::unique_ptr<internal::Request> request);
+  void SendAway(const Leader& leader, std::unique_ptr<internal::Request> request);
   // Runs the conditions on this instance's copy, and sets `seen` and `refusal`.
   absl::Status AskConditions(Sent& sent) const;
   void Arrived(std::uint64_t number, absl::StatusOr<CommandOutcome> outcome);
@@ -124,7 +124,7 @@ class ForwardingPartition final : public Partition {
   bool HasDue() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Retry(std::unique_ptr<internal::Request> request);
   // What has to be sent again now, and what is too late.
-  void TakeDue(const Owner& owner, std::vector<std::unique_ptr<internal::Request>>& again,
+  void TakeDue(const Leader& leader, std::vector<std::unique_ptr<internal::Request>>& again,
                std::vector<std::unique_ptr<internal::Request>>& late) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Partition& here_;
@@ -139,7 +139,7 @@ class ForwardingPartition final : public Partition {
   std::size_t calls_ ABSL_GUARDED_BY(mu_) = 0;    // that the transport has not answered
   std::size_t callers_ ABSL_GUARDED_BY(mu_) = 0;  // threads that are inside the transport, or about to be
   std::map<std::uint64_t, Sent> away_ ABSL_GUARDED_BY(mu_);
-  // What the thread has to look for among them: those sent to others than the owner that it knows, and late ones.
+  // What the thread has to look for among them: those sent to others than the leader that it knows, and late ones.
   Uuid known_term_ ABSL_GUARDED_BY(mu_);
   bool has_strays_ ABSL_GUARDED_BY(mu_) = false;
   absl::Time next_deadline_ ABSL_GUARDED_BY(mu_) = absl::InfiniteFuture();  // or earlier, if that one is back

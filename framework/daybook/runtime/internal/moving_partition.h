@@ -19,7 +19,7 @@
 namespace daybook::runtime {
 
 // A partition for executors that stays while copies of it come and go. Without one, commands are refused: whoever has
-// sent them knows the owner (forwarding_partition.h).
+// sent them knows the leader (forwarding_partition.h).
 //
 //   MovingPartition partition(options, store);
 //   Executor<Payee> payees(partition);

@@ -24,10 +24,10 @@
 namespace daybook::runtime {
 namespace {
 
-class CurrentOwner final : public SharedPartition {
+class CurrentLeader final : public SharedPartition {
  public:
-  explicit CurrentOwner(const RemoteOwner& remote) : remote_(remote) {}
-  Owner owner() const override {
+  explicit CurrentLeader(const RemoteLeader& remote) : remote_(remote) {}
+  Leader leader() const override {
     std::string address = remote_.current_address ? remote_.current_address() : remote_.address;
     const Uuid term(Hash128(address));
     return {.term = term, .address = std::move(address)};
@@ -36,17 +36,17 @@ class CurrentOwner final : public SharedPartition {
   bool HasReachedBarrier(std::uint64_t /*asked*/) const override { return true; }
 
  private:
-  const RemoteOwner& remote_;
+  const RemoteLeader& remote_;
 };
 
 class RemotePartition final : public Partition {
  public:
-  RemotePartition(const PartitionOptions& options, RemoteOwner owner, store::EventStore& store,
+  RemotePartition(const PartitionOptions& options, RemoteLeader leader, store::EventStore& store,
                   CommandTransport& transport)
-      : owner_(std::move(owner)),
-        current_(owner_),
+      : leader_(std::move(leader)),
+        current_(leader_),
         here_(options, store),
-        forwarding_(here_, current_, transport, owner_.health),
+        forwarding_(here_, current_, transport, leader_.health),
         thread_(daybook::internal::StartThread("remote-writes", [this] { Run(); })) {}
   ~RemotePartition() override { Stop(absl::InfiniteDuration()); }
 
@@ -62,13 +62,13 @@ class RemotePartition final : public Partition {
   }
 
   void Submit(std::unique_ptr<internal::Request> request) override {
-    request->options.deadline = std::min(request->options.deadline, Now() + owner_.timeout);
-    absl::Status taken = owner_.health();
+    request->options.deadline = std::min(request->options.deadline, Now() + leader_.timeout);
+    absl::Status taken = leader_.health();
     if (taken.ok()) taken = LineUp(request);
     if (!taken.ok()) internal::Answer(std::move(request), taken);
   }
 
-  absl::Status health() const override { return owner_.health(); }
+  absl::Status health() const override { return leader_.health(); }
   PartitionStats stats() const override {
     absl::MutexLock lock(&mu_);
     return {.queue_commands = open_commands_};
@@ -131,7 +131,7 @@ class RemotePartition final : public Partition {
       const absl::Cleanup next = [&] { LetNextGo(stream, bytes); };  // also if the handler throws
       done(std::move(outcome));
     };
-    absl::Status refusal = owner_.health();
+    absl::Status refusal = leader_.health();
     if (refusal.ok() && request->options.deadline <= Now()) {
       refusal = absl::DeadlineExceededError("the deadline passed while the command waited. Nothing was written");
     }
@@ -152,8 +152,8 @@ class RemotePartition final : public Partition {
     }
   }
 
-  const RemoteOwner owner_;
-  CurrentOwner current_;
+  const RemoteLeader leader_;
+  CurrentLeader current_;
   MovingPartition here_;  // never gets a copy
   ForwardingPartition forwarding_;
 
@@ -169,9 +169,9 @@ class RemotePartition final : public Partition {
 
 }  // namespace
 
-std::unique_ptr<Partition> NewRemotePartition(const PartitionOptions& options, RemoteOwner owner,
+std::unique_ptr<Partition> NewRemotePartition(const PartitionOptions& options, RemoteLeader leader,
                                               store::EventStore& store, CommandTransport& transport) {
-  return std::make_unique<RemotePartition>(options, std::move(owner), store, transport);
+  return std::make_unique<RemotePartition>(options, std::move(leader), store, transport);
 }
 
 }  // namespace daybook::runtime

@@ -14,7 +14,7 @@
 namespace daybook::runtime {
 
 // The process that decides the commands.
-struct RemoteOwner {
+struct RemoteLeader {
   std::string address;
   std::function<absl::Status()> health;        // OK, or why commands are refused at once. Called from any thread
   absl::Duration timeout = absl::Seconds(10);  // how long a command waits for it, unless its deadline is earlier
@@ -28,14 +28,14 @@ struct RemoteOwner {
 //   auto partition = NewRemotePartition(options, {.address = "10.0.0.2:7000", .health = health}, copy, *links);
 //   Executor<Payee> payees(*partition);
 //
-// `store` reads the owner's log. Store and transport are needed until Stop returns. The destructor waits until the
+// `store` reads the leader's log. Store and transport are needed until Stop returns. The destructor waits until the
 // transport has answered every call.
 //
 // Thread safety: as Partition.
 // Invariants, besides those of ForwardingPartition:
 //   1. The commands of one aggregate are sent one at a time, so none overtakes one that has to be sent again.
 //   2. Submit never waits for the network: conditions that need the state run on the partition's own thread.
-std::unique_ptr<Partition> NewRemotePartition(const PartitionOptions& options, RemoteOwner owner,
+std::unique_ptr<Partition> NewRemotePartition(const PartitionOptions& options, RemoteLeader leader,
                                               store::EventStore& store, CommandTransport& transport);
 
 }  // namespace daybook::runtime

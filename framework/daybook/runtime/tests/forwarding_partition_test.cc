@@ -22,19 +22,19 @@
 namespace daybook::runtime {
 namespace {
 
-Owner OwnerNumber(std::uint8_t number) {
-  Owner owner;
-  owner.term = Uuid::FromBytes(std::string(16, static_cast<char>(number))).value();
-  owner.address = "b" + std::to_string(number);
-  return owner;
+Leader LeaderNumber(std::uint8_t number) {
+  Leader leader;
+  leader.term = Uuid::FromBytes(std::string(16, static_cast<char>(number))).value();
+  leader.address = "b" + std::to_string(number);
+  return leader;
 }
 
 // Instances that take commands and do not answer before they are told to.
 class Others final : public SharedPartition, public CommandTransport {
  public:
-  Owner owner() const override {
+  Leader leader() const override {
     absl::MutexLock lock(&mu_);
-    return std::this_thread::get_id() == test_ ? seen_by_test_ : owner_;
+    return std::this_thread::get_id() == test_ ? seen_by_test_ : leader_;
   }
   std::uint64_t RequestBarrier() override { return 0; }
   bool HasReachedBarrier(std::uint64_t) const override { return true; }
@@ -44,9 +44,9 @@ class Others final : public SharedPartition, public CommandTransport {
     open_.push_back({std::move(command.options), std::move(done)});
   }
 
-  void SetOwner(const Owner& owner, const Owner& seen_by_test) {
+  void SetLeader(const Leader& leader, const Leader& seen_by_test) {
     absl::MutexLock lock(&mu_);
-    owner_ = owner;
+    leader_ = leader;
     seen_by_test_ = seen_by_test;
   }
   // The addresses to which commands went, each followed by the actor.
@@ -58,9 +58,9 @@ class Others final : public SharedPartition, public CommandTransport {
   void AnswerAll(const absl::StatusOr<CommandOutcome>& outcome) {
     for (Call& call : TakeOpen()) call.done(outcome);
   }
-  // Lets `owner` answer. Each command is taken to be `command`, on the account 1.
-  void PassAllTo(Executor<Account>& owner, const Account::Command& command) {
-    for (Call& call : TakeOpen()) call.done(owner.ExecuteAndWait("1", command, std::move(call.options)));
+  // Lets `leader` answer. Each command is taken to be `command`, on the account 1.
+  void PassAllTo(Executor<Account>& leader, const Account::Command& command) {
+    for (Call& call : TakeOpen()) call.done(leader.ExecuteAndWait("1", command, std::move(call.options)));
   }
 
  private:
@@ -76,8 +76,8 @@ class Others final : public SharedPartition, public CommandTransport {
 
   const std::thread::id test_ = std::this_thread::get_id();
   mutable absl::Mutex mu_;
-  Owner owner_ ABSL_GUARDED_BY(mu_);
-  Owner seen_by_test_ ABSL_GUARDED_BY(mu_);
+  Leader leader_ ABSL_GUARDED_BY(mu_);
+  Leader seen_by_test_ ABSL_GUARDED_BY(mu_);
   std::string sent_ ABSL_GUARDED_BY(mu_);
   std::vector<Call> open_ ABSL_GUARDED_BY(mu_);
 };
@@ -101,8 +101,8 @@ class ForwardingPartitionTest : public ::testing::Test {
   Executor<Account> accounts_{partition_};
 };
 
-TEST_F(ForwardingPartitionTest, ADeadlineEndsTheWaitForASilentOwner) {
-  others_.SetOwner(OwnerNumber(1), OwnerNumber(1));
+TEST_F(ForwardingPartitionTest, ADeadlineEndsTheWaitForASilentLeader) {
+  others_.SetLeader(LeaderNumber(1), LeaderNumber(1));
   Send("has time");
   Send("late", {.deadline = ToAbslTime(kStart) + absl::Seconds(1)});
   clock_.Advance(absl::Seconds(2));
@@ -112,12 +112,12 @@ TEST_F(ForwardingPartitionTest, ADeadlineEndsTheWaitForASilentOwner) {
   EXPECT_EQ(others_.sent(), "b1 b1 ");
 }
 
-TEST_F(ForwardingPartitionTest, WhatAFormerOwnerHasGoesToTheNextOne) {
-  others_.SetOwner(OwnerNumber(1), OwnerNumber(1));
+TEST_F(ForwardingPartitionTest, WhatAFormerLeaderHasGoesToTheNextOne) {
+  others_.SetLeader(LeaderNumber(1), LeaderNumber(1));
   Send("before");
-  others_.SetOwner(OwnerNumber(2), OwnerNumber(1));
+  others_.SetLeader(LeaderNumber(2), LeaderNumber(1));
   EXPECT_TRUE(testing::Eventually([&] { return others_.sent() == "b1 b2 "; })) << others_.sent();
-  // This thread has not heard of the new owner yet.
+  // This thread has not heard of the new leader yet.
   Send("after");
   EXPECT_TRUE(testing::Eventually([&] { return others_.sent() == "b1 b2 b1 b2 "; })) << others_.sent();
 }
@@ -125,7 +125,7 @@ TEST_F(ForwardingPartitionTest, WhatAFormerOwnerHasGoesToTheNextOne) {
 bool AnyRevision(Revision) { return true; }
 
 TEST_F(ForwardingPartitionTest, NoCommandOvertakesOneWhoseConditionIsAskedAgain) {
-  others_.SetOwner(OwnerNumber(1), OwnerNumber(1));
+  others_.SetLeader(LeaderNumber(1), LeaderNumber(1));
   Send("first", {.actor = "A", .admits = AnyRevision});
   Send("second", {.actor = "B"});
   Send("third", {.actor = "C", .admits = AnyRevision});
@@ -142,7 +142,7 @@ TEST_F(ForwardingPartitionTest, NoCommandOvertakesOneWhoseConditionIsAskedAgain)
 }
 
 TEST_F(ForwardingPartitionTest, ACommandThatWaitsItsTurnIsAnsweredAtItsDeadlineOrAtTheStop) {
-  others_.SetOwner(OwnerNumber(1), OwnerNumber(1));
+  others_.SetLeader(LeaderNumber(1), LeaderNumber(1));
   Send("first", {.admits = AnyRevision});
   Send("late", {.deadline = ToAbslTime(kStart) + absl::Seconds(1)});
   Send("has time");
@@ -152,7 +152,7 @@ TEST_F(ForwardingPartitionTest, ACommandThatWaitsItsTurnIsAnsweredAtItsDeadlineO
   EXPECT_EQ(ReasonOf(answers_.Wait(3).back().second.status()), "STOPPING");
 }
 
-// The health check lags behind the owner, so a command can still be sent to one that accepts none.
+// The health check lags behind the leader, so a command can still be sent to one that accepts none.
 class RemotePartitionTest : public ForwardingPartitionTest {
  protected:
   void TearDown() override {
@@ -180,7 +180,7 @@ class RemotePartitionTest : public ForwardingPartitionTest {
   Executor<Account> remote_accounts_{*remote_};
 };
 
-TEST_F(RemotePartitionTest, ARefusedCommandIsNotRetriedOnceTheOwnerIsKnownToBeAway) {
+TEST_F(RemotePartitionTest, ARefusedCommandIsNotRetriedOnceTheLeaderIsKnownToBeAway) {
   SendAndFail("COMMAND_SERVICE_AWAY");
   EXPECT_EQ(ReasonOf(Response()), "AWAY");
   EXPECT_EQ(others_.sent(), "b1 ");
@@ -191,18 +191,18 @@ TEST_F(RemotePartitionTest, ACommandThatMayHaveBeenExecutedIsRetriedUntilItsDead
   EXPECT_EQ(ReasonOf(Response()), "OUTCOME_UNKNOWN");
 }
 
-// The owner decides on the store that is also this instance's copy. The command is a deposit with a fixed id.
+// The leader decides on the store that is also this instance's copy. The command is a deposit with a fixed id.
 class ForwardedGuardTest : public ForwardingPartitionTest {
  protected:
   void SetUp() override {
     auto term = Partition::Start({.clock = &clock_}, *store_);
     ASSERT_TRUE(term.ok()) << term.status();
     ASSERT_TRUE(here_.Begin(*std::move(term)).ok());
-    others_.SetOwner(OwnerNumber(1), OwnerNumber(1));
+    others_.SetLeader(LeaderNumber(1), LeaderNumber(1));
   }
 
-  void OpenAtOwner() { ASSERT_TRUE(owner_.ExecuteAndWait("1", Open("ada"), {}).ok()); }
-  void DepositAtOwner() { ASSERT_TRUE(owner_.ExecuteAndWait("1", Deposit(5), {.id = IdOf(1)}).ok()); }
+  void OpenAtLeader() { ASSERT_TRUE(leader_.ExecuteAndWait("1", Open("ada"), {}).ok()); }
+  void DepositAtLeader() { ASSERT_TRUE(leader_.ExecuteAndWait("1", Deposit(5), {.id = IdOf(1)}).ok()); }
   void SendDeposit(bool (*admits)(const pb::AccountState&), std::optional<CommandId> private_id = {}) {
     const auto guard = [admits](const pb::AccountState& state) {
       return admits(state) ? absl::OkStatus() : absl::PermissionDeniedError("not yours");
@@ -212,14 +212,14 @@ class ForwardedGuardTest : public ForwardingPartitionTest {
   }
   Outcome AwaitAnswer() {
     const auto is_answered = [&] {
-      others_.PassAllTo(owner_, Deposit(5));
+      others_.PassAllTo(leader_, Deposit(5));
       return answers_.size() > 0;
     };
     if (!testing::Eventually(is_answered)) return absl::InternalError("not answered");
     return answers_.Wait(1).front().second;
   }
 
-  Executor<Account> owner_{here_};
+  Executor<Account> leader_{here_};
 };
 
 bool IsAdas(const pb::AccountState& state) { return state.owner() == "ada"; }
@@ -227,25 +227,25 @@ bool IsEves(const pb::AccountState& state) { return state.owner() == "eve"; }
 bool IsEmpty(const pb::AccountState& state) { return state.balance() == 0; }
 
 TEST_F(ForwardedGuardTest, ABrokenLinkDoesNotGiveAnEarlierOutcomeToWhomTheGuardRefuses) {
-  OpenAtOwner();
-  DepositAtOwner();
+  OpenAtLeader();
+  DepositAtLeader();
   SendDeposit(IsEves);
   others_.BreakLinks();
   EXPECT_EQ(AwaitAnswer().status(), absl::PermissionDeniedError("not yours"));
 }
 
-TEST_F(ForwardedGuardTest, ANewOwnerDoesNotGiveAnEarlierOutcomeToWhomTheGuardRefuses) {
-  OpenAtOwner();
-  DepositAtOwner();
+TEST_F(ForwardedGuardTest, ANewLeaderDoesNotGiveAnEarlierOutcomeToWhomTheGuardRefuses) {
+  OpenAtLeader();
+  DepositAtLeader();
   SendDeposit(IsEves);
-  others_.SetOwner(OwnerNumber(2), OwnerNumber(2));
+  others_.SetLeader(LeaderNumber(2), LeaderNumber(2));
   ASSERT_TRUE(testing::Eventually([&] { return others_.sent() == "b1 b2 "; })) << others_.sent();
   EXPECT_EQ(AwaitAnswer().status(), absl::PermissionDeniedError("not yours"));
 }
 
 TEST_F(ForwardedGuardTest, ASenderGetsTheOutcomeOfItsPrivateIdAlthoughTheGuardRefuses) {
-  OpenAtOwner();
-  DepositAtOwner();
+  OpenAtLeader();
+  DepositAtLeader();
   SendDeposit(IsEves, IdOf(1));
   const Outcome outcome = AwaitAnswer();
   ASSERT_TRUE(outcome.ok()) << outcome.status();
@@ -253,28 +253,28 @@ TEST_F(ForwardedGuardTest, ASenderGetsTheOutcomeOfItsPrivateIdAlthoughTheGuardRe
 }
 
 TEST_F(ForwardedGuardTest, APrivateIdDoesNotGetANewCommandPastTheGuard) {
-  OpenAtOwner();
+  OpenAtLeader();
   SendDeposit(IsEves, IdOf(1));
   EXPECT_EQ(AwaitAnswer().status(), absl::PermissionDeniedError("not yours"));
-  EXPECT_EQ(owner_.Load("1")->revision, Revision(1));
+  EXPECT_EQ(leader_.Load("1")->revision, Revision(1));
 }
 
 TEST_F(ForwardedGuardTest, ACopyThatIsBehindDoesNotRefuseARepeatedCommand) {
   SendDeposit(IsAdas);  // the copy does not have the account yet
-  OpenAtOwner();
-  DepositAtOwner();
+  OpenAtLeader();
+  DepositAtLeader();
   const Outcome outcome = AwaitAnswer();
   ASSERT_TRUE(outcome.ok()) << outcome.status();
   EXPECT_TRUE(outcome->duplicate);
 }
 
 TEST_F(ForwardedGuardTest, WhoTakesOverDoesNotRefuseACommandBecauseOfItsOwnEffect) {
-  OpenAtOwner();
+  OpenAtLeader();
   SendDeposit(IsEmpty);
-  DepositAtOwner();  // which then dies without an answer
-  Owner here = OwnerNumber(2);
+  DepositAtLeader();  // which then dies without an answer
+  Leader here = LeaderNumber(2);
   here.is_here = true;
-  others_.SetOwner(here, here);
+  others_.SetLeader(here, here);
   ASSERT_TRUE(testing::Eventually([&] { return answers_.size() > 0 || others_.sent() != "b1 "; }));
   const Outcome outcome = AwaitAnswer();
   ASSERT_TRUE(outcome.ok()) << outcome.status();

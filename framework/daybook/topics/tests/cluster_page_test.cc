@@ -30,11 +30,11 @@ ClusterView Healthy() {
   for (std::uint32_t i = 0; i < 2; ++i) {
     cluster::PartitionState known;
     known.partition = PartitionId(i);
-    known.is_owner = i == 0;
+    known.is_leader = i == 0;
     known.term.epoch = WriterEpoch(3 + i);
     known.term.address = i == 0 ? kHere : kOther;
     known.copy.next = bus::Offset(100);
-    known.copy.end = bus::Offset(98);  // heard before the owner's last records
+    known.copy.end = bus::Offset(98);  // heard before the leader's last records
     view.partitions.push_back(std::move(known));
   }
   return view;
@@ -52,15 +52,15 @@ TEST(ClusterReportTest, AFewRecordsBehindIsWell) {
   EXPECT_EQ(report.partitions[1].state, "The local replica is up to date.");
 }
 
-TEST(ClusterReportTest, AnOwnerThatDoesNotAnswerIsNoOwner) {
+TEST(ClusterReportTest, ALeaderThatDoesNotAnswerIsNoLeader) {
   ClusterView view = Healthy();
   view.others[kOther] = absl::UnavailableError("refused");
   const ClusterReport report = ReportOn(view);
   EXPECT_FALSE(report.is_well);
   EXPECT_THAT(report.summary,
               AllOf(StartsWith("1 partition has no reachable leader"), HasSubstr("--cluster_session_timeout")));
-  EXPECT_TRUE(report.partitions[0].has_owner);
-  EXPECT_FALSE(report.partitions[1].has_owner);
+  EXPECT_TRUE(report.partitions[0].has_leader);
+  EXPECT_FALSE(report.partitions[1].has_leader);
 }
 
 TEST(ClusterReportTest, ALostPartitionIsNamedAlthoughItsLeadersAddressResponds) {
@@ -68,7 +68,7 @@ TEST(ClusterReportTest, ALostPartitionIsNamedAlthoughItsLeadersAddressResponds) 
   view.partitions[1].kind = CopyState::Kind::kNone;
   view.others[kOther] = std::vector(2, CopyState{0, {}, CopyState::Kind::kNone});
   const ClusterReport report = ReportOn(view);
-  EXPECT_FALSE(report.is_well || report.partitions[1].has_owner);
+  EXPECT_FALSE(report.is_well || report.partitions[1].has_leader);
   EXPECT_THAT(report.summary, HasSubstr("Partition 1 has no sound replica"));
 }
 
@@ -87,17 +87,17 @@ TEST(ClusterReportTest, AnIsolatedPeerIsNamedWithTheErrorOfItsLink) {
   EXPECT_THAT(ReportOn(view).summary, AllOf(HasSubstr("c:7000 is isolated"), HasSubstr("handshake failed")));
 }
 
-TEST(ClusterReportTest, ATermFromBeforeARestartHasNoOwner) {
+TEST(ClusterReportTest, ATermFromBeforeARestartHasNoLeader) {
   ClusterView view = Healthy();
-  view.partitions[0].is_owner = false;
-  EXPECT_FALSE(ReportOn(view).partitions[0].has_owner);
+  view.partitions[0].is_leader = false;
+  EXPECT_FALSE(ReportOn(view).partitions[0].has_leader);
 }
 
 TEST(ClusterReportTest, AFormerLeaderThatRespondsDoesNotHideStalledWork) {
   ClusterView view = Healthy();
   view.stalled = {{{PartitionId(1), absl::UnavailableError("")}}, {}, "In partition 1, no commands are accepted."};
   const ClusterReport report = ReportOn(view);
-  EXPECT_FALSE(report.is_well || report.partitions[1].has_owner);
+  EXPECT_FALSE(report.is_well || report.partitions[1].has_leader);
   EXPECT_EQ(report.summary, view.stalled.description);
 }
 

@@ -41,7 +41,7 @@ class JournalRetentionTest : public ClusterRecoveryTest {
       const auto tail = bus::ReadTail(*bus_, {"journal.marker", bus::BusPartition(0)}, 1, kLong);
       const auto all = node.instance->Partitions();
       return tail.ok() && !tail->empty() && tail->records()[0].value == "used by " + node.instance->address() &&
-             std::all_of(all.begin(), all.end(), [](const auto& one) { return one.is_owner; });
+             std::all_of(all.begin(), all.end(), [](const auto& one) { return one.is_leader; });
     }));
   }
 

@@ -70,7 +70,7 @@ json::object JsonOf(const PartitionState& known, const ClusterReport::Partition&
   }
   return {{"partition", known.partition.value()},
           {"owner", known.term.address},
-          {"here", known.is_owner},
+          {"here", known.is_leader},
           {"epoch", known.term.epoch.value()},
           {"position", known.position.value()},
           {"next_offset", known.copy.next.value()},
@@ -179,9 +179,9 @@ void ExposeCluster(ClusterLook look, std::size_t partitions, observe::Metrics& m
   add("cluster_journal_at_risk", "1 if the journal's topic has too few replicas or unsafe settings, otherwise 0", {},
       [](const ClusterView& view, const ClusterReport&) { return view.topic_health.ok() ? 0.0 : 1.0; });
   sum("cluster_owned_partitions", "Partitions that this instance leads",
-      [](const PartitionState& known, const Partition&) { return known.is_owner ? 1 : 0; });
+      [](const PartitionState& known, const Partition&) { return known.is_leader ? 1 : 0; });
   sum("cluster_partitions_without_owner", "Partitions without a leader that this instance can reach",
-      [](const PartitionState&, const Partition& partition) { return partition.has_owner ? 0 : 1; });
+      [](const PartitionState&, const Partition& partition) { return partition.has_leader ? 0 : 1; });
   sum("cluster_stopped_copies", "Partitions whose local replica has stopped",
       [](const PartitionState& known, const Partition&) { return known.health.ok() ? 0 : 1; });
   sum("cluster_damaged_replicas", "Local replicas that are damaged, and wait for their replacement",

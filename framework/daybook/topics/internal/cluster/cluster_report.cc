@@ -18,17 +18,17 @@ using Partition = ClusterReport::Partition;
 // Under load, a copy is always a few records behind. With so many, readers notice.
 constexpr std::uint64_t kLagMax = 1000;
 
-bool HasOwner(const PartitionState& known, const ClusterView& view) {
-  if (known.is_owner) return true;
+bool HasLeader(const PartitionState& known, const ClusterView& view) {
+  if (known.is_leader) return true;
   if (view.stalled.leaderless.contains(known.partition)) return false;
   // With this instance's address, it is a term from before its restart.
   if (known.term.epoch == WriterEpoch() || known.term.address == view.address) return false;
-  const auto owner = view.others.find(known.term.address);
-  if (owner == view.others.end()) return !known.term.address.empty();
-  if (!owner->second.ok()) return false;
+  const auto leader = view.others.find(known.term.address);
+  if (leader == view.others.end()) return !known.term.address.empty();
+  if (!leader->second.ok()) return false;
   // An instance with an empty disk can respond at the leader's address.
   const std::size_t number = known.partition.value();
-  return number >= owner->second->size() || (*owner->second)[number].kind != CopyState::Kind::kNone;
+  return number >= leader->second->size() || (*leader->second)[number].kind != CopyState::Kind::kNone;
 }
 
 std::size_t CopiesOf(const PartitionState& known, const ClusterView& view) {
@@ -44,10 +44,10 @@ std::string StateOf(const PartitionState& known, const Partition& partition, con
   if (!known.damage.ok()) return "The local replica is damaged.";
   if (!known.health.ok()) return "The local replica has stopped.";
   if (!known.copy.connection.ok()) return "The local replica cannot reach Kafka.";
-  if (!partition.has_owner && partition.copies == 0) return "No running instance has a sound replica.";
+  if (!partition.has_leader && partition.copies == 0) return "No running instance has a sound replica.";
   if (known.term.epoch == WriterEpoch()) return "It has had no leader yet.";
   if (stalled.leaderless.contains(known.partition)) return "No running instance has its process managers.";
-  if (!partition.has_owner) return "Its leader does not respond.";
+  if (!partition.has_leader) return "Its leader does not respond.";
   if (stalled.waiting.contains(known.partition) || stalled.without_progress.contains(known.partition))
     return "Its leader cannot do all its work.";
   if (known.kind == CopyState::Kind::kNone) {
@@ -55,14 +55,14 @@ std::string StateOf(const PartitionState& known, const Partition& partition, con
   }
   if (known.kind == CopyState::Kind::kUnneeded) return "The local replica will be removed.";
   if (partition.lag > kLagMax) return "The local replica is catching up.";
-  return known.is_owner ? "This instance is its leader." : "The local replica is up to date.";
+  return known.is_leader ? "This instance is its leader." : "The local replica is up to date.";
 }
 
 Partition Describe(const PartitionState& known, const ClusterView& view) {
   Partition partition;
   partition.lag = known.copy.lag();
   for (const std::uint64_t count : known.copy.void_records) partition.void_records += count;
-  partition.has_owner = HasOwner(known, view);
+  partition.has_leader = HasLeader(known, view);
   partition.copies = CopiesOf(known, view);
   partition.state = StateOf(known, partition, view.stalled);
   return partition;
@@ -163,7 +163,7 @@ std::string FindTrouble(const ClusterView& view, const std::vector<Partition>& p
   const auto count = [&](const std::function<bool(const Partition&)>& is_so) {
     return static_cast<std::size_t>(std::count_if(partitions.begin(), partitions.end(), is_so));
   };
-  const std::size_t orphans = count([](const Partition& partition) { return !partition.has_owner; });
+  const std::size_t orphans = count([](const Partition& partition) { return !partition.has_leader; });
   if (orphans > view.stalled.leaderless.size()) {
     return absl::StrCat(
         Partitions(orphans), orphans == 1 ? " has" : " have",
@@ -195,7 +195,7 @@ std::string DescribeShortage(const ClusterView& view, const std::vector<Partitio
   std::vector<std::size_t> lost;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     if (partitions[i].copies == 0 &&
-        (!partitions[i].has_owner || view.shortage.overdue.contains(i) || !view.partitions[i].damage.ok()))
+        (!partitions[i].has_leader || view.shortage.overdue.contains(i) || !view.partitions[i].damage.ok()))
       lost.push_back(i);
   }
   if (!lost.empty()) {

@@ -43,7 +43,7 @@ struct ClusterReport {
   struct Partition {
     std::uint64_t lag = 0;           // records of the journal that this copy lacks
     std::uint64_t void_records = 0;  // of all kinds
-    bool has_owner = false;          // that answers
+    bool has_leader = false;         // that answers
     std::string state;               // one sentence
     std::size_t copies = 0;          // that are sound, here and on the other instances that are known
   };

@@ -69,14 +69,14 @@ class CommandServiceLog final : public app::SharedLog {
  private:
   std::unique_ptr<runtime::Partition> OpenRemote(const runtime::PartitionOptions& options) {
     const PartitionId id = options.partition;
-    runtime::RemoteOwner owner;
-    owner.health = [this, id] { return watch_->health(id).ok() ? absl::OkStatus() : CommandServiceAway(); };
-    owner.timeout = timeout_;
-    owner.current_address = [this, id] { return watch_->AddressOf(id); };
+    runtime::RemoteLeader leader;
+    leader.health = [this, id] { return watch_->health(id).ok() ? absl::OkStatus() : CommandServiceAway(); };
+    leader.timeout = timeout_;
+    leader.current_address = [this, id] { return watch_->AddressOf(id); };
     const forwarding::CopyPlace place = {
         .address = [this, id] { return watch_->health(id).ok() ? watch_->AddressOf(id) : ""; },
         .if_silent = CommandServiceAway()};
-    return runtime::NewRemotePartition(options, std::move(owner), copies_.emplace_back(links_, id, place), *links_);
+    return runtime::NewRemotePartition(options, std::move(leader), copies_.emplace_back(links_, id, place), *links_);
   }
 
   std::unique_ptr<runtime::Partition> OpenRefusing(const runtime::PartitionOptions& options) {

@@ -26,7 +26,7 @@ bool IsFinished(const Term& term) {
   return term.epoch != WriterEpoch() && term.generation == bus::Generation(-1) && term.address.empty();
 }
 
-auto PlaceOf(const store::DeadlineRow& row) { return std::tie(row.due, row.leader, row.key); }
+auto PlaceOf(const store::DeadlineRow& row) { return std::tie(row.due, row.owner, row.key); }
 
 }  // namespace
 
@@ -206,7 +206,7 @@ absl::StatusOr<bool> ImportTarget::Has(const store::DeadlineRow& row) {
 absl::Status ImportTarget::Add(const store::DeadlineRow& row) {
   DAYBOOK_ASSIGN_OR_RETURN(const bool is_there, Has(row));
   if (is_there) return absl::OkStatus();
-  DAYBOOK_RETURN_IF_ERROR(Need(row.leader.size() + row.key.size() + row.payload.size(), "a deadline"));
+  DAYBOOK_RETURN_IF_ERROR(Need(row.owner.size() + row.key.size() + row.payload.size(), "a deadline"));
   batch_.deadlines_set.push_back(row);
   return absl::OkStatus();
 }

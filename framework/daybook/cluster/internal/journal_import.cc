@@ -384,9 +384,9 @@ absl::Status Import::AddRows(std::size_t log) {
     return targets_[partition]->Add(row.command_id, std::move(outcome));
   }));
   DAYBOOK_RETURN_IF_ERROR(logs_[log]->ForEachDeadline([&](const store::DeadlineRow& row) -> absl::Status {
-    if (branches_.LeavesOut(row.leader, log)) return absl::OkStatus();
-    if (!StreamId::Parse(row.leader)) return TargetOf(log).Add(row);
-    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(row.leader));
+    if (branches_.LeavesOut(row.owner, log)) return absl::OkStatus();
+    if (!StreamId::Parse(row.owner)) return TargetOf(log).Add(row);
+    DAYBOOK_ASSIGN_OR_RETURN(const std::size_t partition, PartitionOf(row.owner));
     return targets_[partition]->Add(row);
   }));
   DAYBOOK_ASSIGN_OR_RETURN(const store::StoredRows rows, logs_[log]->CountRows());

@@ -77,7 +77,7 @@ absl::StatusOr<bool> Wait(internal::StartupProbes& probes, const DataWait& wait,
                           Turn& turn) {
   const auto check = [&]() -> absl::Status {
     DAYBOOK_RETURN_IF_ERROR(turn.Take(wait.data_dir));
-    return CheckStoresAreFree(wait.data_dir);
+    return wait.check ? wait.check(wait.data_dir) : CheckStoresAreFree(wait.data_dir);
   };
   absl::Status free = check();
   if (free.ok()) return true;

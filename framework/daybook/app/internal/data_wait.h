@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_APP_INTERNAL_DATA_WAIT_H_
 #define DAYBOOK_APP_INTERNAL_DATA_WAIT_H_
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -15,8 +16,10 @@ namespace daybook::app {
 //
 // Thread safety: a value type.
 struct DataWait {
-  std::string data_dir;                    // "" = does not wait: the start fails if another process has the data
-  std::string admin_address;               // says "not ready", with the reason, while it waits; "" = nowhere
+  std::string data_dir;       // "" = does not wait: the start fails if another process has the data
+  std::string admin_address;  // says "not ready", with the reason, while it waits; "" = nowhere
+  // kFailedPrecondition as long as another process has the data. Empty = CheckStoresAreFree.
+  std::function<absl::Status(const std::string& data_dir)> check;
   std::optional<TlsFiles> admin_tls = {};  // of admin_address; nullopt = in the clear
 };
 

@@ -140,8 +140,8 @@ absl::Status RunAsGateway(const GatewayRole& role, const App& app, const app::Se
         " holds a log or read models, which would miss the changes that a gateway reads. Remove "
         "--gateway_only, or give the gateway its own --data_dir, and move the folders gateway-* there");
   }
-  const app::DataWait wait = {settings.wait_for_data ? settings.data_dir : "", settings.edges.admin_address,
-                              settings.edges.admin_tls};
+  const app::DataWait wait = {
+      settings.wait_for_data ? settings.data_dir : "", settings.edges.admin_address, {}, settings.edges.admin_tls};
   absl::Status refusal;
   const absl::Status served =
       app::ServeUntilShutdown({app.info().name + "-gateway", app.info().version, ""}, wait,

@@ -46,8 +46,8 @@ absl::Status App::Run(const app::Settings& settings) const {
   const app::Settings adjusted = app::internal::AdjustedSettings(*this, extensions_, settings);
   // With --wait_for_data, the start would refuse this only after the running process has stopped.
   DAYBOOK_RETURN_IF_ERROR(app::internal::CheckPorts(parts_, extensions_, adjusted.edges));
-  const app::DataWait wait = {adjusted.wait_for_data ? adjusted.data_dir : "", adjusted.edges.admin_address,
-                              adjusted.edges.admin_tls};
+  const app::DataWait wait = {
+      adjusted.wait_for_data ? adjusted.data_dir : "", adjusted.edges.admin_address, {}, adjusted.edges.admin_tls};
   return app::ServeUntilShutdown({info_.name, info_.version, ""}, wait, [&](app::Host& host) {
     return app::internal::StartService(*this, adjusted, extensions_, host).status();
   });

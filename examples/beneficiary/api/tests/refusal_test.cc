@@ -115,7 +115,7 @@ class LaggingLog final : public app::SharedLog, public runtime::SharedPartition,
     here_->Stop(grace);
   }
 
-  runtime::Owner owner() const override { return {.term = daybook::Uuid(), .address = "", .is_here = true}; }
+  runtime::Leader leader() const override { return {.term = daybook::Uuid(), .address = "", .is_here = true}; }
   std::uint64_t RequestBarrier() override { return 1; }
   bool HasReachedBarrier(std::uint64_t) const override { return !*is_behind_; }
 

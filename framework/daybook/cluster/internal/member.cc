@@ -29,7 +29,7 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Join(const bus::MembershipOption
   absl::StatusOr<std::unique_ptr<bus::Membership>> membership = bus.Join(options);
   if (!membership.ok()) return membership.status();
   const absl::Duration deadline = MonotonicNow() + kFirstResponseTimeout;
-  absl::StatusOr<std::optional<bus::LeadershipChange>> first = std::optional<bus::LeadershipChange>();
+  absl::StatusOr<std::optional<bus::OwnershipChange>> first = std::optional<bus::OwnershipChange>();
   while (first.ok() && !first->has_value() && (*membership)->metadata().member_id.empty() &&
          MonotonicNow() < deadline) {
     first = (*membership)->Poll(kPoll);
@@ -39,7 +39,7 @@ absl::StatusOr<std::unique_ptr<Member>> Member::Join(const bus::MembershipOption
 }
 
 Member::Member(std::unique_ptr<bus::Membership> membership, std::vector<HostedPartition*> partitions, Proposed proposed,
-               const absl::StatusOr<std::optional<bus::LeadershipChange>>& first)
+               const absl::StatusOr<std::optional<bus::OwnershipChange>>& first)
     : membership_(std::move(membership)),
       partitions_(std::move(partitions)),
       proposed_(std::move(proposed)),
@@ -74,7 +74,7 @@ void Member::NoteRefusal(const absl::Status& refusal) {
       {{"error", refusal.ToString()}});
 }
 
-void Member::Run(const std::stop_token& stop, absl::StatusOr<std::optional<bus::LeadershipChange>> change) {
+void Member::Run(const std::stop_token& stop, absl::StatusOr<std::optional<bus::OwnershipChange>> change) {
   absl::Status why = absl::CancelledError("this instance has left the group");
   for (; !stop.stop_requested(); change = membership_->Poll(membership_->owned().empty() ? kPoll : kCalmPoll)) {
     const bool is_refused = IsJoinRefusal(change.status());
@@ -105,8 +105,8 @@ void Member::TellNone(bus::Generation generation) {
 }
 
 // What is revoked may come back with the next change, and its leader continues meanwhile.
-void Member::Tell(const bus::LeadershipChange& change) {
-  if (change.kind != bus::LeadershipChange::Kind::kAcquired) return TellNone(bus::Generation(-1));
+void Member::Tell(const bus::OwnershipChange& change) {
+  if (change.kind != bus::OwnershipChange::Kind::kAcquired) return TellNone(bus::Generation(-1));
   std::vector<bool> is_ours(partitions_.size(), false);
   for (const bus::TopicPartition& partition : change.partitions) {
     const auto number = static_cast<std::size_t>(partition.partition.value());

@@ -51,12 +51,12 @@ class Member {
 
  private:
   Member(std::unique_ptr<bus::Membership> membership, std::vector<HostedPartition*> partitions, Proposed proposed,
-         const absl::StatusOr<std::optional<bus::LeadershipChange>>& first);
+         const absl::StatusOr<std::optional<bus::OwnershipChange>>& first);
 
-  void Run(const std::stop_token& stop, absl::StatusOr<std::optional<bus::LeadershipChange>> change);
+  void Run(const std::stop_token& stop, absl::StatusOr<std::optional<bus::OwnershipChange>> change);
   // Why this instance has to leave.
   absl::Status Check() const;
-  void Tell(const bus::LeadershipChange& change);
+  void Tell(const bus::OwnershipChange& change);
   void TellNone(bus::Generation generation);
   void NoteRefusal(const absl::Status& refusal);
 

@@ -124,7 +124,7 @@ absl::StatusOr<std::string> ReplicaGuard::Respond(const std::string& body) {
   if (options_.folders.scrub) {
     const absl::MutexLock lock(&mu_);
     Checks& checks = checks_[state.partition];
-    if (checks.replica.leader_before(replica) || replica.leader_before(checks.replica))
+    if (checks.replica.owner_before(replica) || replica.owner_before(checks.replica))
       checks.passed_from = -absl::InfiniteDuration();
     const absl::Duration wanted_from =
         MonotonicNow() - absl::Milliseconds(std::max<std::int64_t>(request.age_ms_max(), 0));

@@ -150,9 +150,9 @@ class SimulatedTopic {
                std::unique_ptr<bus::Membership> inner)
         : groups_(groups), options_(std::move(options)), hangs_(hangs), inner_(std::move(inner)) {}
 
-    absl::StatusOr<std::optional<bus::LeadershipChange>> Poll(absl::Duration timeout) override {
+    absl::StatusOr<std::optional<bus::OwnershipChange>> Poll(absl::Duration timeout) override {
       if (hangs_ && inner_ != nullptr) {
-        lost_ = {bus::LeadershipChange::Kind::kLost, inner_->owned(), inner_->metadata().generation};
+        lost_ = {bus::OwnershipChange::Kind::kLost, inner_->owned(), inner_->metadata().generation};
         inner_.reset();
       }
       if (hangs_) {
@@ -181,7 +181,7 @@ class SimulatedTopic {
     const bus::MembershipOptions options_;
     const std::atomic<bool>& hangs_;
     std::unique_ptr<bus::Membership> inner_;  // null once it has hung
-    bus::LeadershipChange lost_;
+    bus::OwnershipChange lost_;
   };
 
   class Bus final : public testing::ForwardingBus {

@@ -17,7 +17,7 @@ namespace {
 
 // A replica that learns the end of the cluster's log only when the test says so.
 struct LaggingReplica final : runtime::SharedPartition, runtime::CommandTransport {
-  runtime::Owner owner() const override { return {}; }
+  runtime::Leader leader() const override { return {}; }
   std::uint64_t RequestBarrier() override { return 1; }
   bool HasReachedBarrier(std::uint64_t /*asked*/) const override { return is_current; }
   void Execute(const std::string&, runtime::CommandMessage, runtime::OutcomeHandler) override {}

@@ -206,7 +206,7 @@ class StoppedListTest : public PartialProcessesTest, public ::testing::WithParam
   }
   static std::size_t Led(const cluster::Instance& instance) {
     return static_cast<std::size_t>(
-        std::ranges::count(instance.Partitions(), true, &cluster::PartitionState::is_owner));
+        std::ranges::count(instance.Partitions(), true, &cluster::PartitionState::is_leader));
   }
 };
 INSTANTIATE_TEST_SUITE_P(Copies, StoppedListTest, ::testing::Values(0, 2));

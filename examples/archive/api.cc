@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "archive/index.h"
 #include "archive/subject.h"
-#include "daybook/app/internal/json/json_text.h"
 #include "daybook/app/internal/long_reads.h"
 #include "daybook/app/message_json.h"
 #include "daybook/app/pipeline.h"

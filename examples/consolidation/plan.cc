@@ -14,7 +14,6 @@
 #include "absl/strings/str_replace.h"
 #include "consolidation/references/rules.h"
 #include "consolidation/types.h"
-#include "daybook/base/internal/check.h"
 
 namespace tables {
 namespace {
@@ -169,11 +168,12 @@ absl::StatusOr<v1::Plan> ReadPlan(const std::string& path) {
   return parsed.ok() ? CheckPlan(std::move(plan)) : refuse(std::string(parsed.message()));
 }
 
-std::string PlanJson(const v1::Plan& plan) {
+absl::StatusOr<std::string> PlanJson(const v1::Plan& plan) {
   google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
   std::string json;
-  DAYBOOK_CHECK(google::protobuf::util::MessageToJsonString(plan, &json, options).ok(), "a plan has a JSON form");
+  const auto printed = google::protobuf::util::MessageToJsonString(plan, &json, options);
+  if (!printed.ok()) return absl::InternalError("cannot print the plan: " + printed.ToString());
   return absl::StrReplaceAll(json, {{R"({"tables":[{"name":)", "{\"tables\":[\n  {\"name\":"},
                                     {R"(]},{"name":)", "]},\n  {\"name\":"},
                                     {R"({"name":)", "\n    {\"name\":"},

@@ -22,7 +22,7 @@ absl::StatusOr<v1::Plan> CheckPlan(v1::Plan plan);
 absl::StatusOr<v1::Plan> ReadPlan(const std::string& path);
 
 // Returns the contents of a plan file, with one line for each column and reference.
-std::string PlanJson(const v1::Plan& plan);
+absl::StatusOr<std::string> PlanJson(const v1::Plan& plan);
 
 // Adds the schema "public" to a table name that has none.
 inline std::string QualifiedName(std::string_view table) {

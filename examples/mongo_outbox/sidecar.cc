@@ -9,7 +9,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/admin_protection.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/json/json_text.h"
+#include "daybook/app/message_json.h"
 #include "daybook/auth/oidc.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"

@@ -5,10 +5,11 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdlib>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/base/internal/check.h"
+#include "daybook/base/log.h"
 #include "daybook/base/strings.h"
 
 namespace transfers {
@@ -34,7 +35,10 @@ daybook::StringMap<int> ReadCurrencies() {
     const std::u16string wide(code.begin(), code.end());
     decimals[code] = IsoDecimals(code, ucurr_getDefaultFractionDigits(wide.c_str(), &error));
   }
-  DAYBOOK_CHECK(error <= U_ZERO_ERROR, "ICU has its currency data");
+  if (error > U_ZERO_ERROR) {
+    daybook::Log(daybook::LogLevel::kError, "ICU has no currency data: reinstall the ICU library");
+    std::abort();
+  }
   // Where Debian 12's ICU differs from ISO 4217's current list.
   for (const char* const code : {"SVC", "XAD", "XCG", "ZWG"}) decimals[code] = 2;
   for (const char* const code : {"ANG", "BGN", "CUC", "HRK", "SLL", "ZWL"}) decimals.erase(code);

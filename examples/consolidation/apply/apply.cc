@@ -9,7 +9,7 @@
 #include "absl/synchronization/mutex.h"
 #include "consolidation/apply/session.h"
 #include "consolidation/references/questions.h"
-#include "daybook/app/internal/json/json_text.h"
+#include "daybook/app/message_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"

@@ -32,8 +32,8 @@ namespace daybook::app {
 void ReadMessage(const boost::json::value& object, const std::string& pointer, google::protobuf::Message& message,
                  std::vector<Violation>& malformed);
 
-// Like ReadMessage, but parses `text` first and also reports ParseJson's violations (json_text.h). Returns false if
-// there are violations.
+// Like ReadMessage, but parses `text` first: UTF-8, nested at most 32 deep, with no name twice in an object. Returns
+// false if there are violations.
 bool ReadJson(std::string_view text, google::protobuf::Message& message, std::vector<Violation>& malformed);
 
 // Sets a scalar field from a path or query parameter. Returns false if the text is not a value of the field's type.
@@ -51,6 +51,9 @@ std::optional<std::string> JsonOfMessage(std::string_view type, std::string_view
 // Appends the value of one field as AppendJson writes it.
 void AppendJsonValue(const google::protobuf::Message& message, const google::protobuf::FieldDescriptor& field,
                      std::string& out);
+
+// Returns `text` as a JSON string, in quotes and escaped. Bytes that are not UTF-8 become U+FFFD.
+std::string QuotedJson(std::string_view text);
 
 }  // namespace daybook::app
 

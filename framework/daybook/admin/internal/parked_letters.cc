@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "daybook/app/internal/json/json_text.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/status.h"

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "daybook/app/internal/json/json_text.h"
+#include "daybook/app/message_json.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::app::internal {

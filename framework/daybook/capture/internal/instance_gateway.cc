@@ -11,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "daybook/app/internal/json/json_text.h"
+#include "daybook/app/message_json.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/store/memory/memory_key_value.h"

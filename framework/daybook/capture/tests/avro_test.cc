@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/app/internal/json/json_text.h"
+#include "daybook/app/message_json.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/send_and_wait.h"

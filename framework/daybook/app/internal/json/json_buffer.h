@@ -13,6 +13,7 @@
 #include <type_traits>
 
 #include "daybook/app/internal/json/json_text.h"
+#include "daybook/app/message_json.h"
 #include "daybook/base/strings.h"
 
 namespace daybook::app::internal {

@@ -71,10 +71,4 @@ void AppendJsonString(std::string_view text, std::string& out) {
   out.append(text).push_back('"');
 }
 
-std::string QuotedJson(std::string_view text) {
-  std::string out;
-  AppendJsonString(ReplaceInvalidUtf8(text), out);
-  return out;
-}
-
 }  // namespace daybook::app

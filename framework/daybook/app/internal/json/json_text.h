@@ -24,8 +24,6 @@ std::optional<boost::json::value> ParseJsonIn(const boost::json::storage_ptr& st
 
 // Appends `text` in quotes, escaped; it must be UTF-8.
 void AppendJsonString(std::string_view text, std::string& out);
-// The same as a text of its own; what is not UTF-8 is replaced.
-std::string QuotedJson(std::string_view text);
 
 }  // namespace daybook::app
 

@@ -5,11 +5,11 @@
 
 #include <array>
 #include <cstddef>
-#include <cstdlib>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/base/log.h"
 #include "daybook/base/strings.h"
 
 namespace transfers {
@@ -26,7 +26,7 @@ int IsoDecimals(const std::string& code, int displayed) {
   return is_metal_or_unit ? 4 : displayed;
 }
 
-daybook::StringMap<int> ReadCurrencies() {
+absl::StatusOr<daybook::StringMap<int>> ReadCurrencies() {
   daybook::StringMap<int> decimals;
   UErrorCode error = U_ZERO_ERROR;
   const icu::LocalUEnumerationPointer codes(ucurr_openISOCurrencies(UCURR_NON_DEPRECATED, &error));
@@ -35,10 +35,7 @@ daybook::StringMap<int> ReadCurrencies() {
     const std::u16string wide(code.begin(), code.end());
     decimals[code] = IsoDecimals(code, ucurr_getDefaultFractionDigits(wide.c_str(), &error));
   }
-  if (error > U_ZERO_ERROR) {
-    daybook::Log(daybook::LogLevel::kError, "ICU has no currency data: reinstall the ICU library");
-    std::abort();
-  }
+  if (error > U_ZERO_ERROR) return absl::InternalError("ICU has no currency data: reinstall the ICU library");
   // Where Debian 12's ICU differs from ISO 4217's current list.
   for (const char* const code : {"SVC", "XAD", "XCG", "ZWG"}) decimals[code] = 2;
   for (const char* const code : {"ANG", "BGN", "CUC", "HRK", "SLL", "ZWL"}) decimals.erase(code);
@@ -48,7 +45,7 @@ daybook::StringMap<int> ReadCurrencies() {
 }  // namespace
 
 std::optional<int> DecimalsOf(std::string_view currency) {
-  static const auto* const kDecimals = new daybook::StringMap<int>(ReadCurrencies());
+  static const auto* const kDecimals = new daybook::StringMap<int>(ReadCurrencies().value());
   const auto found = kDecimals->find(currency);
   return found == kDecimals->end() ? std::nullopt : std::optional(found->second);
 }

@@ -377,8 +377,8 @@ void ForwardingPartition::Conclude(Sent sent, absl::StatusOr<CommandOutcome> out
   bool again = SaysNothing(request, outcome.status());
   if (MayBeDone(outcome.status())) NoteUnanswered(request, sent.refusal);
   if (!sent.refusal.ok() && outcome.ok()) {
-    // The leader was only asked. The outcome of the same id counts, whatever `admits` says now. If the guard refuses, it
-    // counts only if it is of an earlier attempt: that one has changed the aggregate.
+    // The leader was only asked. The outcome of the same id counts, whatever `admits` says now. If the guard refuses,
+    // it counts only if it is of an earlier attempt: that one has changed the aggregate.
     const bool done_before = outcome->duplicate && (request.may_be_done || !sent.guard_refuses);
     again = !done_before && WasBehind(request, *sent.seen, *outcome);
     if (!done_before && !again) outcome = sent.refusal;

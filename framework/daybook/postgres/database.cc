@@ -9,6 +9,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/app.h"
 #include "daybook/app/internal/host_access.h"
+#include "daybook/app/internal/model_check.h"
 #include "daybook/app/internal/upgrade_planner.h"
 #include "daybook/base/internal/secret_file.h"
 #include "daybook/base/status.h"
@@ -150,6 +151,16 @@ absl::Status RefuseChangedSchemas(DatabaseOptions options, const std::string& se
   return app::internal::Enforce(findings);
 }
 
+// Events can be parked between a request's admission and its snapshot.
+internal::QueryPool::Read UnlessParked(const projection::ProjectionRunner& runner, std::string_view model,
+                                       internal::QueryPool::Read read) {
+  return [&runner, model = std::string(model),
+          read = std::move(read)](absl::StatusOr<internal::PooledReader*> reader) mutable {
+    if (reader.ok() && runner.ParkedEvents(model) > 0) reader = app::internal::ResultLacksChanges(model);
+    read(std::move(reader));
+  };
+}
+
 }  // namespace
 
 class Database::Impl final : public app::Extension, public app::internal::UpgradePlanner {
@@ -246,6 +257,7 @@ class Database::Impl final : public app::Extension, public app::internal::Upgrad
         *projection::internal::RunnerAccess::External(*runner_, runner_->ServedVersion(model)));
     const bool sees_all =
         request == nullptr || caller.readable.IsAll() || internal::IsSharedQuery(*parts_, model, *request);
+    if (request != nullptr && !caller.accepts_partial_results) read = UnlessParked(*runner_, model, std::move(read));
     pool_->Submit(served, caller, sees_all ? app::ClientSet::All() : caller.readable, std::move(read));
   }
 

@@ -1,6 +1,8 @@
 """A new build has other statements for a read model in a real PostgreSQL. Usage: statements_test.py WALLETS [TEST…]"""
 
+import concurrent.futures
 import sys
+import threading
 import unittest
 
 from stack.base import scratch_folder
@@ -46,6 +48,42 @@ class StatementsTest(UpgradeCase):
         service.stop()
         self.binary = Case.binary
         self.assert_rebuilt_for(5 + 777)
+
+    def test_tables_that_open_late_are_compared_before_they_are_served(self):
+        service = self.start("--partitions=2")
+        service.deposit("a", 777)
+        service.stop()
+        self.use_another_build()
+        self.server.stop()
+        service = self.start("--partitions=2", "--bonus")
+        self.server.start()
+        served = wait_for(lambda: isinstance(found := service.total(), int) and found, "it is served")
+        self.assertEqual(served, 5 + 2 * 777, data_fault("the rows of other statements were served"))
+
+    def test_a_rebuild_never_serves_a_total_that_lacks_a_parked_event(self):
+        service = self.start("--partitions=2")
+        service.deposit("a", TOO_LARGE)
+        service.wait_model("totals.v1", "parked_events", "1")
+        has_ended = threading.Event()
+
+        def poll():
+            responses = set()
+            while not has_ended.is_set():
+                responses.add(str(service.get("/total", handling="strict")))
+            return responses
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pollers = [pool.submit(poll) for _ in range(4)]
+            try:
+                for rebuilds in range(1, 6):
+                    self.sql("DROP SCHEMA wallets_totals_v1 CASCADE")
+                    wait_for(lambda n=rebuilds: sum("restored or dropped" in line for line in service.lines) >= n,
+                             "it is rebuilt")
+                    service.wait_model("totals.v1", "parked_events", "1")
+            finally:
+                has_ended.set()
+        served = [text for poller in pollers for text in poller.result() if "cents" in text]
+        self.assertEqual(served, [], data_fault("a total without a parked event was served"))
 
     def drop_hashes(self):
         """Leaves the tables as release 0.5.0 wrote them."""

@@ -50,7 +50,7 @@ Model::Model(Options options, std::unique_ptr<Translator> translator, app::Engin
       checkpoints_(schema_, engine.models().partitions()),
       translator_(std::move(translator)),
       engine_(engine),
-      highest_shown_(engine.models().partitions()),
+      shown_(engine.models().partitions()),
       watch_(options_.database, checkpoints_, engine.models().partitions()) {}
 
 runtime::internal::LeaderWork Model::AsLeaderWork() const {
@@ -62,10 +62,10 @@ runtime::internal::LeaderWork Model::AsLeaderWork() const {
 
 void Model::Run(projection::internal::ExternalProgress& progress, const std::stop_token& stop) {
   progress_ = &progress;
+  started_at_ = MonotonicNow();
   const ModelContext context = {
       options_.definition.name, schema_, engine_, *translator_, sweeps_, checkpoints_, progress};
-  for (std::uint32_t i = 0; i < highest_shown_.size(); ++i)
-    partitions_.emplace_back(context, PartitionId(i), highest_shown_[i]);
+  for (std::uint32_t i = 0; i < shown_.size(); ++i) partitions_.emplace_back(context, PartitionId(i), shown_[i]);
   do {
     const absl::Status ended = RunSession(stop);
     if (ended.ok() || stop.stop_requested()) break;
@@ -236,8 +236,14 @@ absl::Status Model::waiting() const {
   return waiting_;
 }
 
+void Model::AwaitFirstCheck() const {
+  while (MonotonicNow() < absl::Milliseconds(held_until_ms_.load())) daybook::internal::Sleep(kWriteInterval);
+}
+
 absl::Status Model::BeginRead(Connection& database) const {
-  std::vector<std::uint64_t> shown(highest_shown_.begin(), highest_shown_.end());  // before the snapshot
+  std::vector<std::uint64_t> shown;  // before the snapshot
+  for (const ShownPositions& positions : shown_) shown.push_back(positions.highest);
+  const std::vector<std::uint64_t> highest = shown;
   if (MonotonicNow() - absl::Milliseconds(advanced_at_ms_.load()) > kSilenceReported) {
     const LogPlaces ends = engine_.LogEnds();
     for (std::size_t i = 0; i < shown.size(); ++i) shown[i] = std::max(shown[i], ends[i].position.value());
@@ -249,6 +255,7 @@ absl::Status Model::BeginRead(Connection& database) const {
   }
   for (std::size_t i = 0; i < stored.size(); ++i) {
     if (stored[i].mark.position.value() < shown[i]) return absl::FailedPreconditionError("the tables lack events");
+    if (shown_[i].current < highest[i]) return absl::FailedPreconditionError("a rebuild may have parked events");
   }
   return absl::OkStatus();
 }

@@ -34,7 +34,7 @@ namespace daybook::postgres::internal {
 // Runs one read model on one thread and one connection. It creates the schema, lets the partitions take turns, polls
 // for what other instances have written, and reconnects after any error.
 //
-// Thread safety: see ExternalModel. BeginRead from any thread.
+// Thread safety: see ExternalModel. BeginRead and AwaitFirstCheck from any thread.
 // Invariants:
 //   1. It writes and serves only a generation of the tables that it has compared with its program.
 //   2. Tables of another release are rebuilt only once no instance of that release rejects the claim to them.
@@ -71,6 +71,8 @@ class Model final : public projection::internal::ExternalModel {
   // Opens a query's transaction. kFailedPrecondition: its snapshot lacks something that this process has shown,
   // or that a stalled writer does not write, or the tables do not fit this program.
   absl::Status BeginRead(Connection& database) const;
+  // If the tables were opened too late for the start to wait for their check, this waits instead, for a few seconds.
+  void AwaitFirstCheck() const;
   const RowSecurity& row_security() const { return options_.row_security; }
 
   // The model outlives the result.
@@ -135,7 +137,7 @@ class Model final : public projection::internal::ExternalModel {
   const std::unique_ptr<Translator> translator_;
   app::Engine& engine_;
 
-  std::vector<std::atomic<std::uint64_t>> highest_shown_;  // by partition
+  std::vector<ShownPositions> shown_;  // by partition
   std::atomic<int> open_requests_ = 0;
   std::atomic<std::uint64_t> served_generation_ = 0;  // 0 = none
   std::atomic<bool> was_rebuilt_ = false;
@@ -144,6 +146,7 @@ class Model final : public projection::internal::ExternalModel {
   std::atomic<bool> has_uncompared_statements_ = false;
   std::atomic<bool> is_marked_wrong_ = false;     // and Run has not seen that yet
   std::atomic<std::int64_t> advanced_at_ms_ = 0;  // monotonic: when Run last wrote a batch, or found no work
+  std::atomic<std::int64_t> held_until_ms_ = 0;   // monotonic: see AwaitFirstCheck
   WriterWatch watch_;
 
   // Only the sampling thread uses it. HasOtherState keeps it for the next stream, and CompareWithBuild closes it.
@@ -155,6 +158,7 @@ class Model final : public projection::internal::ExternalModel {
   std::uint64_t generation_ = 0;
   std::optional<Difference> difference_;
   bool has_served_ = false;
+  absl::Duration started_at_;
   std::string claim_;  // with the checkpoints at that time
   absl::Duration claimed_at_;
   std::function<void()> on_rebuild_;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
@@ -72,6 +73,7 @@ absl::Status Model::CompareWithBuild(CompareStates compare, absl::FunctionRef<ab
   sample_database_.reset();
   if (rows_ == Rows::kUnchecked) return absl::UnavailableError("the tables have not been compared with the log yet");
   if (rows_ != Rows::kComparable) return absl::OkStatus();
+  const absl::Cleanup admit_queries = [this] { held_until_ms_ = 0; };
   if (!has_uncompared_statements_.exchange(false)) return CompareStatesOnce(compare);
   absl::Status compared = CompareStatements(&StatementCheck::CompareSample, pause);
   if (compared.ok()) compared = CompareStatesOnce(compare);

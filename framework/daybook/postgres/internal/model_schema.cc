@@ -2,12 +2,21 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/postgres/internal/model.h"
 
 namespace daybook::postgres::internal {
+namespace {
+
+// If opening the tables takes longer, too little of the start's wait is left for their check.
+constexpr absl::Duration kLateOpening = absl::Seconds(1);
+// The check begins within a second, and runs slower than during the start.
+constexpr absl::Duration kFirstCheckWait = absl::Seconds(5);
+
+}  // namespace
 
 absl::Status Model::Prepare(Connection& database) {
   DAYBOOK_RETURN_IF_ERROR(options_.catalog.Change(database, [&] { return PrepareSchemas(database); }));
@@ -15,7 +24,10 @@ absl::Status Model::Prepare(Connection& database) {
   translator_->Reset();
   if (has_served_ && served_generation_ != generation_) {
     for (PartitionSync& partition : partitions_) partition.RequireLogEnd();
+    for (ShownPositions& positions : shown_) positions.current = 0;
   }
+  if (!has_served_ && MonotonicNow() - started_at_ > kLateOpening)
+    held_until_ms_ = absl::ToInt64Milliseconds(MonotonicNow() + kFirstCheckWait);
   was_rebuilt_ = record_.was_rebuilt();
   served_generation_ = difference_ ? 0 : generation_;
   has_served_ = has_served_ || !difference_;

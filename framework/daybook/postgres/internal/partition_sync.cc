@@ -110,7 +110,7 @@ absl::Status PartitionSync::CheckHistory(const Checkpoint& stored) const {
   return Conflict(lineage, stored.mark.position);
 }
 
-void PartitionSync::RequireLogEnd() { highest_shown_ = std::max(highest_shown_.load(), KnownEnd().value()); }
+void PartitionSync::RequireLogEnd() { positions_.highest = std::max(positions_.highest.load(), KnownEnd().value()); }
 
 absl::Status PartitionSync::Conflict(Lineage lineage, Position reached) const {
   return WithReason(absl::FailedPreconditionError(absl::StrCat(
@@ -194,11 +194,13 @@ void PartitionSync::ShowPosition(const Checkpoint& checkpoint) {
     model_.progress.SetParked(partition_.value(), writer_.parked());
   shown_stamp_ = writer_.checkpoint().parked_stamp;
   const Position position = checkpoint.mark.position;
-  highest_shown_ = std::max(highest_shown_.load(), position.value());
+  positions_.current = position.value();
+  positions_.highest = std::max(positions_.highest.load(), position.value());
   const bool went_back = shown_ && position < *shown_;
   if (went_back) {
     Log(LogLevel::kWarning,
-        "the tables in PostgreSQL were restored or dropped, so the missing events are applied again",
+        "the tables in PostgreSQL were restored or dropped, or are being rebuilt, so the missing events are applied "
+        "again",
         {{"projection", model_.name},
          {"partition", std::int64_t{partition_.value()}},
          {"position", static_cast<std::int64_t>(position.value())}});

@@ -16,6 +16,12 @@
 
 namespace daybook::postgres::internal {
 
+// What a query needs to know about one partition. Thread safety: any thread.
+struct ShownPositions {
+  std::atomic<std::uint64_t> highest = 0;  // the tables must have reached it
+  std::atomic<std::uint64_t> current = 0;  // the runner knows the parked events of today's tables up to here
+};
+
 // Keeps one partition of a read model in step. While this process leads the partition, it writes the events. In any
 // case, it shows the stored checkpoint to the runner.
 //
@@ -26,9 +32,9 @@ namespace daybook::postgres::internal {
 // Invariant: a process that has the log neither shows a checkpoint nor writes after it, unless the log has its event.
 class PartitionSync {
  public:
-  // Raises `highest_shown` before it shows a position.
-  PartitionSync(const ModelContext& model, PartitionId partition, std::atomic<std::uint64_t>& highest_shown)
-      : model_(model), partition_(partition), highest_shown_(highest_shown), writer_(model, partition) {}
+  // Updates `positions` before it shows a position.
+  PartitionSync(const ModelContext& model, PartitionId partition, ShownPositions& positions)
+      : model_(model), partition_(partition), positions_(positions), writer_(model, partition) {}
 
   // Returns true once each time that this process has become the leader. Until then, there is no work.
   bool BeginTerm();
@@ -53,8 +59,7 @@ class PartitionSync {
   bool leads() const { return term() != 0; }
   // Returns whether another process is expected to move the checkpoint.
   bool awaits_leader() const;
-  // Returns an error if it lacks the model, or has not done so for a while. It then raises `highest_shown` to the end
-  // of the log, so that queries fail until the tables have caught up.
+  // Returns an error if it lacks the model, or has not done so for a while. It then calls RequireLogEnd.
   absl::Status CheckLeader(const std::function<bool(PartitionId)>& lacks_model);
 
  private:
@@ -73,7 +78,7 @@ class PartitionSync {
 
   const ModelContext& model_;
   const PartitionId partition_;
-  std::atomic<std::uint64_t>& highest_shown_;
+  ShownPositions& positions_;
   Writer writer_;
   std::unique_ptr<store::Subscription> events_;  // continues after the checkpoint; may be null
 

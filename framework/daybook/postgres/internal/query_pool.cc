@@ -145,6 +145,7 @@ void QueryPool::Work(const std::stop_token& stop) {
 
 absl::Status QueryPool::Begin(const Model& model, const Connection::OnSilence& check,
                               std::optional<Connection>& database) const {
+  model.AwaitFirstCheck();
   DAYBOOK_RETURN_IF_ERROR(check(absl::ZeroDuration()));
   if (database) {
     // The server may have restarted since the last query.

@@ -114,7 +114,8 @@ struct Attribute {
 std::vector<Attribute> AttributesOf(const Token& tag) {
   std::vector<Attribute> found;
   const std::string& text = tag.text;
-  for (std::size_t at = 0; (at = text.find('=', at)) != kNowhere && ++at < text.size();) {
+  for (std::size_t at = text.find('='); at != kNowhere && at + 1 < text.size(); at = text.find('=', at)) {
+    ++at;
     if (text[at] != '"' && text[at] != '\'') continue;
     const std::size_t name = text.find_last_of(kJsonSpace, at) + 1;
     const std::size_t end = text.find(text[at], at + 1);

@@ -64,10 +64,8 @@ if(DAYBOOK_SANITIZE)
   if(DAYBOOK_SANITIZE MATCHES "thread")
     # mold exports a symbol that a shared library uses, whatever the version script says.
     add_link_options(-fuse-ld=bfd LINKER:--version-script=${CMAKE_CURRENT_LIST_DIR}/tsan.map)
-  endif()
-  if(DAYBOOK_SANITIZE MATCHES "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # Where GCC says that it sanitizes, protobuf's headers give map fields one more member, which Debian's protobuf was
-    # built without. The standard library keeps its own macro.
+    # Both compilers define this macro. With it, protobuf's headers add members to map fields, which Debian's build of
+    # protobuf lacks. The standard library keeps its own macro.
     add_compile_options(-U__SANITIZE_THREAD__ -D_GLIBCXX_TSAN=1)
   endif()
 endif()

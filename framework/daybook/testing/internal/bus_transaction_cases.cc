@@ -12,8 +12,16 @@ using bus::Offset;
 using bus::TransactionalProducer;
 using bus::TransactionFailure;
 
+// Retries QUEUE_FULL, which a producer reports while the brokers are slow to acknowledge a partition's first record.
+absl::Status SendRecord(TransactionalProducer& producer, const bus::OutgoingRecord& record) {
+  const absl::Duration deadline = MonotonicNow() + kLong;
+  absl::Status status = producer.Send(record);
+  while (ReasonOf(status) == "QUEUE_FULL" && MonotonicNow() < deadline) status = producer.Send(record);
+  return status;
+}
+
 absl::Status SendValue(TransactionalProducer& producer, const std::string& topic, std::string_view value) {
-  return producer.Send({.topic = topic, .key = value, .value = value});
+  return SendRecord(producer, {.topic = topic, .key = value, .value = value});
 }
 
 // Calls again as long as the failure says so.
@@ -129,7 +137,7 @@ void ATransactionIsOneOverSeveralTopics(BusUnderTest& bus) {
   for (const char* fate : {"lost", "kept"}) {
     ASSERT_OK(producer->Begin());
     for (std::int32_t i = 0; i < 3; ++i) {
-      ASSERT_OK(producer->Send({.topic = one, .partition = bus::BusPartition(i), .value = fate}));
+      ASSERT_OK(SendRecord(*producer, {.topic = one, .partition = bus::BusPartition(i), .value = fate}));
     }
     ASSERT_OK(SendValue(*producer, two, fate));
     if (std::string_view(fate) == "lost") {

@@ -246,9 +246,7 @@ class SubdirectoryTest(ProjectTest):
         build = self.build("subdirectory", f"-DDAYBOOK_SOURCE_DIR={ARGS.source}", "-DDAYBOOK_STATIC_ROCKSDB=ON")
         self.assertEqual(run(build / "store", build / "data").stdout, "42 kWh\n")
         self.assertNotIn("librocksdb", run("ldd", build / "store").stdout)
-        warning, result = run(build / "subdirectory").stdout.splitlines()
-        self.assertIn("the seeded bug has no effect", warning)
-        self.assertEqual(result, "meter.v1.ReadingTaken 42")
+        self.assertEqual(run(build / "subdirectory").stdout, "meter.v1.ReadingTaken 42\n")
 
 
 class FetchedTest(unittest.TestCase):

@@ -4,6 +4,10 @@
 #include "daybook/codec/event_codec.h"
 #include "meter.h"
 
+#ifdef DAYBOOK_SEEDED_BUGS
+#error "A user's build must not contain Daybook's seeded bugs."
+#endif
+
 int main() {
   meter::v1::ReadingTaken taken;
   taken.set_kwh(42);

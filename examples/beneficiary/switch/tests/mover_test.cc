@@ -170,6 +170,8 @@ TEST_F(MoverTest, AClientWithAModeOfItsOwnDoesNotWaitForTheOthers) {
   EXPECT_TRUE(Eventually([&] { return bos_.hanging() > before; }));
   bos_.Resume();
   EXPECT_EQ(moved.get().status, 200);
+  EXPECT_EQ(first.get().Header("X-Answered-By"), "bos");
+  EXPECT_EQ(of_eva.get().Header("X-Answered-By"), "bos");
   EXPECT_EQ(next_of_eva.get().Header("X-Answered-By"), "bos");
 }
 

@@ -111,7 +111,10 @@ class JournalImportTest : public ::testing::TestWithParam<std::size_t> {
   absl::StatusOr<ImportReport> Import(ImportOptions options = {}) {
     options.journal = kJournal;
     options.partition_of = [this](const StreamId& stream) -> absl::StatusOr<PartitionId> {
-      if (calls_left_ > 0 && --calls_left_ == 0) return absl::InternalError("PlacementOf threw");
+      if (calls_left_ > 0) {
+        --calls_left_;
+        if (calls_left_ == 0) return absl::InternalError("PlacementOf threw");
+      }
       return runtime::PartitionOf(stream, {}, kPartitions);
     };
     std::vector<const store::RocksEventReader*> logs;

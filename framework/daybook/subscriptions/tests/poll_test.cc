@@ -53,7 +53,7 @@ TEST_F(PollTest, APageHasCloudEventsWithJsonData) {
 
 TEST_F(PollTest, OnlyAnErasingEventHasTheAttributeErases) {
   settings_.data_dir += "-forgetful";
-  Start(std::move(TabApp<pb::ForgetfulTab>().With(erasure::Sweep({}))));
+  Start(TabApp<pb::ForgetfulTab>().With(erasure::Sweep({})));
   Order("a");
   Settle("a");
   for (const char* const type : {"daybook_test.v1.TabForgotten", "daybook_test.v1.TabClosed"}) {
@@ -64,7 +64,7 @@ TEST_F(PollTest, OnlyAnErasingEventHasTheAttributeErases) {
     const v1::Page page = Follower(channel_, After("")).CatchUp();
     EXPECT_FALSE(page.events(0).erases());
     EXPECT_TRUE(page.events(1).erases());
-    Start(std::move(TabApp<pb::PublicForgetfulTab>().With(erasure::Sweep({}))));
+    Start(TabApp<pb::PublicForgetfulTab>().With(erasure::Sweep({})));
   }
 }
 

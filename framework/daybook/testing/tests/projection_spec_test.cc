@@ -112,9 +112,7 @@ struct JoinedByHand {
 
 TEST(RowWriterTest, AnAmbiguousKeyThatWasJoinedByHandIsRefused) {
   using Spec = ProjectionSpec<JoinedByHand, Guest>;
-  for (const char* const part : {"a/b", "/", "a/", "/b",
-                                 "a\x10"
-                                 "2Fb"}) {
+  for (const char* const part : {"a/b", "/", "a/", "/b", "a\x{10}2Fb"}) {
     Spec().When("7", Arrived(part, "101")).ThenFails("daybook::Key");
     Spec().When("7", Arrived("Ann", part)).ThenFails("daybook::Key");
   }

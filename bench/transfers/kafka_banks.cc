@@ -168,7 +168,7 @@ void KafkaBanks::Produce(std::string_view id, const Plan& plan, Party sender, st
     header.set_value(std::move(value));
   }
   message.set_body(std::move(body));
-  const std::string& type = Command::descriptor()->full_name();
+  const std::string type(Command::descriptor()->full_name());
   const bus::BusCommand command = {.id = CommandId(Uuid(Hash128(absl::StrCat(type, ToAbsl(id))))),
                                    .stream = StreamId("transfer", id),
                                    .type = type,

@@ -21,7 +21,7 @@ namespace app = daybook::app;
 namespace http = daybook::http;
 
 absl::StatusOr<Index::Page> SearchBy(std::string_view raw_query, app::Engine& engine) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(raw_query, http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(raw_query));
   v1::StartReplay filters;
   for (const auto& [name, value] : query.items()) {
     if (name == "type") {

@@ -56,6 +56,7 @@ target_link_libraries(beneficiary-switch
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(beneficiary_switch_test
     SOURCES
+      ../compat/tests/django_query_test.cc
       daybook_watch.cc
       diagnosis.cc
       health_watch.cc

@@ -112,8 +112,7 @@ absl::StatusOr<http::Response> DeleteMode(const AdminContext& context, const htt
 }
 
 absl::StatusOr<http::Response> ShowEvidence(const AdminContext& context, const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   const std::string_view course = query.Last("course").value_or("fine");
   if (course != "fine" && course != "coarse") return absl::InvalidArgumentError("course must be fine or coarse.");
   return Document(context.evidence.ToJson(course == "fine" ? Resolution::kFine : Resolution::kCoarse));

@@ -12,12 +12,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "beneficiary/compat/django_query.h"
 #include "beneficiary/switch/internal/json_text.h"
 #include "beneficiary/switch/internal/visible_text.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/shape.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
 
 namespace beneficiary::switching {
 
@@ -143,7 +143,7 @@ std::string MaskTarget(std::string_view target, std::uint64_t key) {
   const std::size_t question = target.find('?');
   std::string masked(target.substr(0, question));
   if (question == std::string_view::npos) return masked;
-  const auto query = daybook::http::Query::Parse(target.substr(question + 1), daybook::http::QuerySyntax::kLenient);
+  const auto query = ParseDjangoQuery(target.substr(question + 1));
   if (!query.ok()) return masked + "?…";
   char separator = '?';
   for (const auto& [name, value] : query->items()) {

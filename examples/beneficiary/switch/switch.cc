@@ -7,12 +7,12 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "beneficiary/compat/django_query.h"
 #include "beneficiary/switch/internal/answer_log.h"
 #include "beneficiary/switch/internal/forwarding.h"
 #include "beneficiary/switch/internal/suspension.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
 
 namespace beneficiary::switching {
 
@@ -32,7 +32,7 @@ FallbackReason ReasonOf(const Answer& answer) {
 }
 
 std::string ClientOf(const http::Request& request) {
-  const auto query = http::Query::Parse(request.raw_query(), http::QuerySyntax::kLenient);
+  const auto query = ParseDjangoQuery(request.raw_query());
   return query.ok() ? std::string(query->Last("client_id").value_or("")) : "";
 }
 

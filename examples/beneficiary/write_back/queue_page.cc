@@ -170,8 +170,7 @@ absl::StatusOr<http::Response> ResponseTo(const http::Request& request, const ab
 
 absl::StatusOr<http::Response> Decide(Queue& queue, Decision::What what, const http::Request& request) {
   DAYBOOK_RETURN_IF_ERROR(CheckOrigin(request));
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   return ResponseTo(request,
                     queue.Decide(std::string(request.PathParam("beneficiary")), what, query.Last("seen").value_or("")));
 }

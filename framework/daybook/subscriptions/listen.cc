@@ -16,8 +16,7 @@ namespace daybook::subscriptions::internal {
 namespace {
 
 absl::StatusOr<http::Response> ResumeListener(Listener& listener, const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   std::optional<Timestamp> after;
   if (const std::optional<std::string_view> text = query.Last("after")) {
     DAYBOOK_ASSIGN_OR_RETURN(after, ParseTimestamp(*text));
@@ -29,8 +28,7 @@ absl::StatusOr<http::Response> ResumeListener(Listener& listener, const http::Re
 }
 
 absl::StatusOr<http::Response> SkipInListener(Listener& listener, const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   for (const char* const name : {"gap", "type", "removed"}) {
     const std::optional<std::string_view> value = query.Last(name);
     if (!value) continue;

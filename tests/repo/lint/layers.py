@@ -65,8 +65,9 @@ RELEASED_INTERNAL_MEMBERS = {
 EXAMPLE_LAYERS = {
     "domain": {"daybook:core"},
     "read_models": {"domain", "daybook:core", "daybook:base", "daybook:projection"},
+    "compat": {"daybook:base", "daybook:http"},
     "api": {
-        "domain", "read_models",
+        "domain", "read_models", "compat",
         *(f"daybook:{m}" for m in ("core", "base", "runtime", "projection", "grpc", "http", "app", "api")),
     },
     "capture": {"domain", *(f"daybook:{m}" for m in ("core", "base", "cdc", "capture", "http"))},
@@ -79,7 +80,7 @@ EXAMPLE_LAYERS = {
         *(f"daybook:{m}" for m in ("base", "app", "auth", "subscriptions", "erasure", "topics", "capture")),
     },
     # Stands in front of two services and knows the inside of neither.
-    "switch": {f"daybook:{m}" for m in ("core", "base", "http", "observe", "app", "admin", "auth")},
+    "switch": {"compat", *(f"daybook:{m}" for m in ("core", "base", "http", "observe", "app", "admin", "auth"))},
 }
 
 STANDARD = set(

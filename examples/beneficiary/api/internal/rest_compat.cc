@@ -10,6 +10,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "beneficiary/compat/django_query.h"
 #include "beneficiary/read_models/render.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -116,7 +117,7 @@ struct Wanted {
 // What the request asks for, or the answer that names its mistake.
 std::variant<Wanted, http::Response> ReadWanted(const http::Request& request) {
   constexpr std::string_view kNotPositive = "A valid positive integer is required.";
-  const absl::StatusOr<http::Query> query = http::Query::Parse(request.raw_query(), http::QuerySyntax::kLenient);
+  const absl::StatusOr<http::Query> query = ParseDjangoQuery(request.raw_query());
   if (!query.ok()) return DetailError(http::StatusCode::kBadRequest, ToStd(query.status().message()));
   const std::string_view client_id = query->Last("client_id").value_or("");
   if (client_id.empty()) return FieldError("client_id", "This field is required.");

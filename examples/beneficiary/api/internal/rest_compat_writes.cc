@@ -9,6 +9,7 @@
 #include "beneficiary/api/internal/rest_compat.h"
 #include "beneficiary/api/internal/write_exchange.h"
 #include "beneficiary/api/write_body.h"
+#include "beneficiary/compat/django_query.h"
 #include "beneficiary/read_models/compat.h"
 #include "beneficiary/read_models/render.h"
 #include "daybook/app/internal/write_head.h"
@@ -106,7 +107,7 @@ http::Response Show(const RestContext& context, const app::Caller& caller, const
 }
 
 http::Response ListClients(const RestContext& context, const app::Caller& caller, const http::Request& request) {
-  const absl::StatusOr<http::Query> query = http::Query::Parse(request.raw_query(), http::QuerySyntax::kLenient);
+  const absl::StatusOr<http::Query> query = ParseDjangoQuery(request.raw_query());
   if (!query.ok()) return ErrorOf(query.status());
   const absl::StatusOr<std::vector<std::string>> clients =
       context.service.ClientsAfter(caller, query->Last("after").value_or(""), kClientsPerPage);

@@ -37,7 +37,7 @@ absl::Status BadParameter(std::string_view name, std::string_view what) {
 
 // The parameters, of which only `known` ones may be there, once each.
 absl::StatusOr<http::Query> ReadQuery(const http::Request& request, std::initializer_list<std::string_view> known) {
-  DAYBOOK_ASSIGN_OR_RETURN(http::Query query, http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(http::Query query, http::Query::Parse(request.raw_query()));
   for (const auto& [name, value] : query.items()) {
     if (std::find(known.begin(), known.end(), name) == known.end()) {
       return BadParameter(name, "there is no such parameter here.");

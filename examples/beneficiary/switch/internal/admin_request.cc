@@ -123,8 +123,7 @@ absl::StatusOr<ModeChangeRequest> ReadChange(const http::Request& request) {
 }
 
 absl::StatusOr<ModeChangeRequest> ReadRemoval(const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   ModeChangeRequest change;
   change.client = std::string(request.PathParam("client"));
   change.by = std::string(query.Last("by").value_or(""));

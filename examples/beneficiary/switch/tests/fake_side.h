@@ -15,9 +15,9 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "beneficiary/compat/django_query.h"
 #include "beneficiary/switch/two_sides.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
 #include "daybook/http/server.h"
 
 namespace beneficiary::switching {
@@ -36,12 +36,12 @@ class FakeSide {
     namespace http = daybook::http;
     http::Router router;
     router.Add(http::Method::kGet, "/client/beneficiaries", http::Answering([this](const http::Request& request) {
-                 const auto query = http::Query::Parse(request.raw_query(), http::QuerySyntax::kLenient);
+                 const auto query = ParseDjangoQuery(request.raw_query());
                  on_read_();
                  return List(std::string(query->Last("client_id").value_or("")));
                }));
     router.Add(http::Method::kGet, "/clients", http::Answering([this](const http::Request& request) {
-                 const auto query = http::Query::Parse(request.raw_query(), http::QuerySyntax::kLenient);
+                 const auto query = ParseDjangoQuery(request.raw_query());
                  return Clients(std::string(query->Last("after").value_or("")));
                }));
     router.Add(http::Method::kGet, "/beneficiaries/{id}", [this](const http::Request& request, http::Responder reader) {

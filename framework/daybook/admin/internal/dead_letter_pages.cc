@@ -70,8 +70,7 @@ absl::StatusOr<std::vector<bus::DeadLetterEntry>> ListAll(const std::vector<bus:
 }
 
 absl::StatusOr<http::Response> ShowList(const std::vector<bus::DeadLetterBox*>& boxes, const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<bus::DeadLetterEntry> all, ListAll(boxes));
   std::size_t limit = kLettersOfPage;
   if (const auto wanted = query.Last("limit");
@@ -167,8 +166,7 @@ using Ids = std::vector<std::string>;
 using Decision = std::function<std::vector<absl::Status>(bus::DeadLetterBox& box, const Ids& ids)>;
 
 absl::StatusOr<Decision> Resending(const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   const auto how = query.Has("overtaken") ? bus::IfOvertaken::kSendAnyway : bus::IfOvertaken::kRefuse;
   return [how](bus::DeadLetterBox& box, const Ids& ids) { return box.Resend(ids, how); };
 }

@@ -50,8 +50,7 @@ absl::StatusOr<std::string> NextEvents(store::EventStore& log, Position from) {
 }
 
 absl::StatusOr<http::Response> EventPage(const std::vector<store::OpenStore>& stores, const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   const std::string_view folder = query.Last("log").value_or("");
   std::uint64_t from = 0;
   if (!absl::SimpleAtoi(ToAbsl(query.Last("from").value_or("")), &from) || from == 0) {

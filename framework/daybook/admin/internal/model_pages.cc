@@ -76,8 +76,7 @@ http::Response Models(const ProjectionRunner& runner) {
 }
 
 absl::StatusOr<http::Response> ParkedPage(const ProjectionRunner& runner, const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ParkedKey> parked,
                            runner.Parked(request.PathParam("model"), query.Last("after").value_or(""), kKeysOfPage));
   json::array keys;
@@ -94,8 +93,7 @@ absl::StatusOr<http::Response> ParkedPage(const ProjectionRunner& runner, const 
 
 // Of which key; no value: of all.
 absl::StatusOr<std::optional<std::string>> KeyOf(const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   const std::optional<std::string_view> key = query.Last("key");
   if (query.items().size() != 1 || key.has_value() == query.Has("all")) {
     return absl::InvalidArgumentError("Give either ?key=KEY, as GET on the model's /parked shows it, or ?all.");

@@ -207,7 +207,7 @@ class ProcessRoutes {
 
   Result ServeAsLeader(const std::string& route, const std::string& raw_query,
                        const LeaderCalls::Partitions& partitions) {
-    DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(raw_query, http::QuerySyntax::kStrict));
+    DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(raw_query));
     Source led = source_;
     std::erase_if(led.logs, [&](const auto& log) { return !partitions.contains(log.first); });
     led.selects = [&](const StreamId& process) {

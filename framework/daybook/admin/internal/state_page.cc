@@ -133,8 +133,7 @@ std::vector<Folder> FoldsOf(const std::vector<internal::AggregatePart>& aggregat
 
 absl::StatusOr<http::Response> Show(const std::vector<Folder>& folds, store::EventStore& log,
                                     const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   DAYBOOK_ASSIGN_OR_RETURN(const Wanted wanted,
                            WantedBy(query.Last("stream").value_or(""), query.Last("at").value_or("")));
   DAYBOOK_ASSIGN_OR_RETURN(const internal::StateFold* const fold, FoldFor(wanted, folds));

@@ -60,8 +60,7 @@ absl::StatusOr<std::string> NextUpcasts(const std::vector<AggregatePart>& aggreg
 }
 
 absl::StatusOr<http::Response> UpcastPage(Engine& engine, const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   std::uint64_t partition = 0;
   std::uint64_t from = 0;
   if (!absl::SimpleAtoi(ToAbsl(query.Last("partition").value_or("")), &partition) ||

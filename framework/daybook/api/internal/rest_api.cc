@@ -169,8 +169,7 @@ Answer AnswerWithRow(const Api& api, const ViewRoute& route, const Caller& calle
 }
 
 absl::StatusOr<PageRequest> ReadPageRequest(RowKey prefix, const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   PageRequest page;
   page.prefix = std::move(prefix);
   for (const auto& [name, value] : query.items()) {

@@ -19,8 +19,7 @@ absl::Status FillQueryRequest(const PathTemplate& path, const http::Request& req
   for (const std::string& name : path.variables()) {
     DAYBOOK_RETURN_IF_ERROR(SetFromParameter(*type.FindFieldByName(name), name, request.PathParam(name), message));
   }
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   for (const auto& [name, value] : query.items()) {
     const FieldDescriptor* const field = type.FindFieldByName(name);
     if (field == nullptr || std::ranges::count(path.variables(), name) > 0) {

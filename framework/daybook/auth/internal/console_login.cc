@@ -149,7 +149,7 @@ class ConsoleLogin {
   }
 
   void Complete(http::Request request, http::Responder responder) {
-    const absl::StatusOr<http::Query> query = http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict);
+    const absl::StatusOr<http::Query> query = http::Query::Parse(request.raw_query());
     if (!query.ok()) return responder.Send(query.status());
     const std::string attempt = kAttemptPrefix + std::string(query->Last("state").value_or(""));
     const std::string proof = CookieValue(HeaderReader(request), attempt);

@@ -47,8 +47,7 @@ MissingRowsPage::MissingRowsPage(const LiveGateway& live, bus::Bus& bus)
     : live_(live), bus_(bus), work_(kRequestsMax) {}
 
 absl::StatusOr<http::Response> MissingRowsPage::Forget(const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   const std::string_view name = query.Last("source").value_or("");
   std::uint64_t lsn = 0;
   if (!absl::SimpleAtoi(ToAbsl(query.Last("lsn").value_or("")), &lsn)) {

@@ -37,7 +37,7 @@ http::Response Page() {
 void Respond(const http::Request& request,
              absl::FunctionRef<absl::StatusOr<boost::json::object>(const http::Query&)> read,
              http::Responder& responder) {
-  const absl::StatusOr<http::Query> query = http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict);
+  const absl::StatusOr<http::Query> query = http::Query::Parse(request.raw_query());
   const absl::StatusOr<boost::json::object> body = query.ok() ? read(*query) : query.status();
   if (absl::IsDataLoss(body.status())) {  // a response with this code would hide the message
     return responder.Send(

@@ -120,7 +120,7 @@ class ProcessListTest : public ::testing::TestWithParam<const char*> {
     for (; pages > 0 && cursor_.is_string(); --pages) {
       const std::string text =
           absl::StrCat("name=order&limit=100", GetParam(), "&cursor=", cursor_.as_string().c_str());
-      const auto page = ListProcesses(source_, *http::Query::Parse(text, http::QuerySyntax::kStrict));
+      const auto page = ListProcesses(source_, *http::Query::Parse(text));
       ASSERT_TRUE(page.ok()) << page.status();
       for (const boost::json::value& one : page->at("instances").as_array()) {
         listed_.emplace_back(one.at("stream").as_string().c_str());

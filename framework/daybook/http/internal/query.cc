@@ -8,8 +8,6 @@
 namespace daybook::http {
 namespace {
 
-constexpr std::size_t kParametersMax = 1000;
-
 enum class Plus { kLiteral, kSpace };
 
 int HexValue(char c) {
@@ -53,32 +51,9 @@ absl::StatusOr<std::string> DecodeStrictly(std::string_view text, Plus plus) {
   return out;
 }
 
-absl::StatusOr<std::string> Decode(std::string_view text, QuerySyntax syntax) {
-  if (syntax == QuerySyntax::kStrict) return DecodeStrictly(text, Plus::kSpace);
-  std::string out;
-  const bool well_formed = Unescape(text, Plus::kSpace, out);
-  return well_formed && IsValidUtf8(out) ? out : ReplaceInvalidUtf8(out);
-}
-
-std::string Latin1ToUtf8(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x80) {
-      out.push_back(c);
-    } else {
-      out.push_back(static_cast<char>(0xc0 | byte >> 6));
-      out.push_back(static_cast<char>(0x80 | (byte & 0x3f)));
-    }
-  }
-  return out;
-}
-
 }  // namespace
 
-absl::StatusOr<Query> Query::Parse(std::string_view raw, QuerySyntax syntax) {
-  // Django takes unescaped bytes that are not UTF-8 for Latin-1.
-  if (syntax == QuerySyntax::kLenient && !IsValidUtf8(raw)) return Parse(Latin1ToUtf8(raw), syntax);
+absl::StatusOr<Query> Query::Parse(std::string_view raw) {
   Query query;
   while (!raw.empty()) {
     const std::string_view piece = raw.substr(0, raw.find('&'));
@@ -88,10 +63,10 @@ absl::StatusOr<Query> Query::Parse(std::string_view raw, QuerySyntax syntax) {
       return absl::InvalidArgumentError(absl::StrCat("query string: more than ", kParametersMax, " parameters"));
     }
     const std::size_t equals = piece.find('=');
-    absl::StatusOr<std::string> name = Decode(piece.substr(0, equals), syntax);
+    absl::StatusOr<std::string> name = DecodeStrictly(piece.substr(0, equals), Plus::kSpace);
     if (!name.ok()) return Annotate(name.status(), "query string: name");
     absl::StatusOr<std::string> value =
-        Decode(equals == std::string_view::npos ? std::string_view() : piece.substr(equals + 1), syntax);
+        DecodeStrictly(equals == std::string_view::npos ? std::string_view() : piece.substr(equals + 1), Plus::kSpace);
     if (!value.ok()) return Annotate(value.status(), "query parameter " + *name);
     query.items_.emplace_back(*std::move(name), *std::move(value));
   }

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_HTTP_INTERNAL_QUERY_H_
 #define DAYBOOK_HTTP_INTERNAL_QUERY_H_
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,16 +12,9 @@
 
 namespace daybook::http {
 
-// What to do with a query string that is not well-formed.
-enum class QuerySyntax {
-  kStrict,   // a bad percent escape, bad UTF-8 or NUL is kInvalidArgument
-  kLenient,  // as Django reads it: bad escapes stand for themselves, bad UTF-8 becomes U+FFFD; nothing fails but the
-             // count
-};
-
 // The parameters of a query string: names may repeat, their order is kept, '+' is a space.
 //
-//   DAYBOOK_ASSIGN_OR_RETURN(Query query, Query::Parse(request.raw_query(), QuerySyntax::kStrict));
+//   DAYBOOK_ASSIGN_OR_RETURN(Query query, Query::Parse(request.raw_query()));
 //   std::string_view page = query.Last("page").value_or("1");
 //   for (const auto& [name, value] : query.items()) …
 //
@@ -31,11 +25,18 @@ enum class QuerySyntax {
 //  2. Names and values are percent-decoded once and are valid UTF-8.
 class Query {
  public:
-  // `raw` is what follows the '?', still encoded. kInvalidArgument: more than 1,000 parameters, or see QuerySyntax;
-  // the message names the parameter.
-  static absl::StatusOr<Query> Parse(std::string_view raw, QuerySyntax syntax);
+  using Items = std::vector<std::pair<std::string, std::string>>;
+
+  static constexpr std::size_t kParametersMax = 1000;
+
+  // `raw` is what follows the '?', still encoded. kInvalidArgument: more than kParametersMax parameters, or a name or
+  // value that PercentDecode refuses; the message names the parameter.
+  static absl::StatusOr<Query> Parse(std::string_view raw);
 
   Query() = default;
+
+  // `items` are already decoded.
+  explicit Query(Items items) : items_(std::move(items)) {}
 
   bool Has(std::string_view name) const { return Last(name).has_value(); }
 
@@ -45,10 +46,10 @@ class Query {
   // Every value of `name`, in order.
   std::vector<std::string_view> All(std::string_view name) const;
 
-  const std::vector<std::pair<std::string, std::string>>& items() const { return items_; }
+  const Items& items() const { return items_; }
 
  private:
-  std::vector<std::pair<std::string, std::string>> items_;
+  Items items_;
 };
 
 // Decodes %XX in one path segment or parameter name. kInvalidArgument: an escape that is not two hexadecimal digits,

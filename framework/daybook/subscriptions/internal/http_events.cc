@@ -120,7 +120,7 @@ absl::Status SetParameter(const std::string& name, const std::string& value, Pol
 }
 
 absl::StatusOr<PollRequest> ParsePoll(const http::Request& request) {
-  const absl::StatusOr<http::Query> query = http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict);
+  const absl::StatusOr<http::Query> query = http::Query::Parse(request.raw_query());
   if (!query.ok()) return WithReason(query.status(), "BAD_PARAMETER");
   for (const std::string_view name : {"after", "since", "slice", "name", "wait"}) {
     if (query->All(name).size() > 1) return BadParameter(name, "it may be given only once.");

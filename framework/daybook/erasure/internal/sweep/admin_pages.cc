@@ -22,8 +22,7 @@ namespace {
 constexpr std::size_t kReportLimitMax = 10'000;
 
 absl::StatusOr<ReportFilter> FilterOf(const http::Request& request) {
-  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query,
-                           http::Query::Parse(request.raw_query(), http::QuerySyntax::kStrict));
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
   ReportFilter filter = {std::string(query.Last("stream").value_or(""))};
   if (!filter.stream.empty() && !StreamId::Parse(filter.stream)) {
     return absl::InvalidArgumentError("The stream must be CATEGORY/KEY, as in account/7.");

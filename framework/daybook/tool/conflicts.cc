@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "daybook/base/hash.h"
+#include "daybook/base/internal/host_name.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 
@@ -85,7 +86,8 @@ bool IsOfTimeline(const Conflict& conflict, const BackupList& backup) {
 Conflict NewConflict(const BackupList& next, const Rival& rival) {
   return {.name = FolderOf(next.taken_at),
           .timeline = next.timeline(),
-          .refused = absl::StrCat(ReplaceInvalidUtf8(next.source), " at ", next.taken_at, " (", next.Describe(), ")"),
+          .refused = absl::StrCat(ReplaceInvalidUtf8(next.source), " from host ", daybook::internal::HostName(), " at ",
+                                  next.taken_at, " (", next.Describe(), ")"),
           .disputed = rival.end,
           .since = rival.since,
           .shared = rival.shared};
@@ -168,10 +170,14 @@ absl::StatusOr<Ruling> Conflicts::Rule(const FoundBackup& next, const Rival& riv
   Ruling ruling = {.is_accepted = !is_refused};
   if (is_news) AddConflictRecord(own, ruling.records);
   const Conflict* const open = is_news ? &own : Disputing(next.list);
+  const std::string ignored =
+      supersede.empty()
+          ? ""
+          : absl::StrCat("--supersede has no effect, because no open conflict is named ", supersede, ". ");
   if (is_refused) {  // a conflict keeps its name while the other side adds backups
-    ruling.advice = HowToSupersede(next.list, place, open != nullptr ? open->name : rival.name);
+    ruling.advice = ignored + HowToSupersede(next.list, place, open != nullptr ? open->name : rival.name);
   } else if (open != nullptr) {
-    ruling.warning = absl::StrCat(open->Describe(place), ". ", open->HowToSettle(place));
+    ruling.warning = absl::StrCat(ignored, open->Describe(place), ". ", open->HowToSettle(place));
   }
   return ruling;
 }

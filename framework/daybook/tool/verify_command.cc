@@ -224,6 +224,18 @@ absl::Status VerifyData(const Arguments& call, const std::string& data, boost::j
                    files.empty() ? "" : ", and cannot be restored. Make a new backup, or use another one"));
 }
 
+// Says why a restore does not simply accept the span's times; "" if it does.
+std::string ReservationAbout(const Catalog& catalog, const std::vector<Span>& all, const Span& span) {
+  if (span.is_superseded) return "is superseded";
+  if (catalog.conflicts.Disputing(span.last()) != nullptr) return "is disputed, and needs --span";
+  if (IsMisdated(catalog, all, span)) return "was recorded before a clock step";
+  for (const Timestamp time : {span.from, span.until}) {
+    const std::string doubt = DoubtAbout(catalog, all, span, time);
+    if (!doubt.empty()) return "may need --span: " + doubt;
+  }
+  return "";
+}
+
 // Returns the spans that are not superseded.
 boost::json::array PrintSpans(const Arguments& call, const Catalog& catalog, std::ostream& out) {
   const std::vector<Span> all = catalog.Spans();
@@ -231,12 +243,12 @@ boost::json::array PrintSpans(const Arguments& call, const Catalog& catalog, std
   for (const Span& span : all) {
     const std::string from = FormatTimestamp(span.from);
     const std::string until = FormatTimestamp(span.until);
-    const bool is_misdated = IsMisdated(catalog, all, span);
+    const std::string reservation = ReservationAbout(catalog, all, span);
     if (!span.is_superseded)
-      spans.push_back({{"from", from}, {"until", until}, {"name", span.name()}, {"misdated", is_misdated}});
+      spans.push_back({{"from", from}, {"until", until}, {"name", span.name()}, {"doubtful", !reservation.empty()}});
     if (call.Has("json")) continue;
-    if (span.is_superseded || is_misdated) {
-      out << span.Describe() << (span.is_superseded ? " is superseded\n" : " was recorded before a clock step\n");
+    if (!reservation.empty()) {
+      out << span.Describe() << " " << reservation << "\n";
     } else {
       out << "covers " << from << (from == until ? "" : " to " + until) << "\n";
     }
@@ -246,7 +258,8 @@ boost::json::array PrintSpans(const Arguments& call, const Catalog& catalog, std
 
 absl::Status VerifyRepository(const Arguments& call, std::ostream& out) {
   DAYBOOK_ASSIGN_OR_RETURN(const Repository repository, Repository::Open(call.words()[0]));
-  DAYBOOK_ASSIGN_OR_RETURN(const Catalog catalog, Catalog::Read(repository));
+  DAYBOOK_ASSIGN_OR_RETURN(Catalog catalog, Catalog::Read(repository));
+  DAYBOOK_RETURN_IF_ERROR(catalog.ReadChainEnds(repository));
   const boost::json::array spans = PrintSpans(call, catalog, out);
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> faults, CheckObjects(repository, catalog));
   if (!faults.empty()) {

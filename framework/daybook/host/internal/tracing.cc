@@ -1,8 +1,5 @@
 #include "daybook/host/internal/tracing.h"
 
-#include <unistd.h>
-
-#include <array>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,6 +11,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/environment.h"
+#include "daybook/base/internal/host_name.h"
 #include "daybook/base/internal/trace.h"
 #include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/log.h"
@@ -36,8 +34,7 @@ constexpr absl::Duration kCollectorPauseMax = absl::Minutes(1);
 // This process as an OpenTelemetry resource, with what the standard variables add or replace.
 observe::TracedProcess ResourceOf(const observe::BuildInfo& program) {
   observe::TracedProcess process{program.name, program.version};
-  std::array<char, 256> host{};
-  if (gethostname(host.data(), host.size() - 1) == 0) process.attributes["host.name"] = host.data();
+  if (const std::string host = daybook::internal::HostName(); !host.empty()) process.attributes["host.name"] = host;
   process.attributes["service.instance.id"] = UuidSource::System().New(Clock::System().Now()).ToString();
   const std::string given = daybook::internal::EnvironmentVariable("OTEL_RESOURCE_ATTRIBUTES");
   for (const absl::string_view entry : absl::StrSplit(given, ',', absl::SkipWhitespace())) {

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "daybook/base/clock.h"
+#include "daybook/base/internal/host_name.h"
 #include "daybook/tool/backup_command.h"
 #include "daybook/tool/files.h"
 #include "daybook/tool/tests/repository_fixture.h"
@@ -187,6 +189,31 @@ TEST_F(RepositoryTest, AServiceThatIsRestoredByChoiceEndsTheConflict) {
   EXPECT_THAT(BaseRefusal(), HasSubstr("abandoned"));
   EXPECT_EQ(Restore(), "2");
   EXPECT_THAT(Restore({.before = in_copy}), HasSubstr("two histories"));
+  EXPECT_THAT(Verify(), AllOf(HasSubstr(FormatTimestamp(in_copy) + ") is disputed"), HasSubstr("sound")));
+}
+
+TEST_F(RepositoryTest, VerifyDoesNotPromiseTheTimesThatTwoSpansShare) {
+  AddBase();
+  SwitchMachine();
+  AddBase();
+  const Timestamp in_both = AddSegment(0).until;
+  SwitchMachine();
+  AddSegment(1);
+  EXPECT_THAT(Restore({.before = in_both}), HasSubstr("--span="));
+  EXPECT_THAT(Verify(), HasSubstr(FormatTimestamp(in_both) + ") may need --span: both "));
+}
+
+TEST_F(RepositoryTest, AConflictNamesTheHostAndAMistypedChoice) {
+  AddBase();
+  SwitchMachine();
+  service_.Run(1);
+  AddBase();
+  SwitchMachine();
+  const auto is_mistyped = HasSubstr("--supersede has no effect, because no open conflict is named 2026");
+  EXPECT_THAT(std::string(BackUp(repository_, {.supersede = "2026"}).status().message()), is_mistyped);
+  EXPECT_THAT(Restore(), HasSubstr(" from host " + daybook::internal::HostName()));
+  SwitchMachine();
+  EXPECT_THAT(BackUp(repository_, {.supersede = "2026"}).value().warning, is_mistyped);
 }
 
 TEST_F(RepositoryTest, ADamagedConflictCountsAsOpen) {

@@ -30,6 +30,7 @@
 #include "daybook/tool/repository/restore.h"
 #include "daybook/tool/repository/upload.h"
 #include "daybook/tool/tests/stored_service.h"
+#include "daybook/tool/verify_command.h"
 
 namespace daybook::tool::repository_test {
 
@@ -128,6 +129,12 @@ class RepositoryTest : public ::testing::Test {
     fs::remove_all(Path("restored"));
     const absl::StatusOr<Restored> restored = RestoreFromRepository(repository_, options, Path("restored"));
     return restored.ok() ? absl::StrCat(restored->backup.list.events()) : std::string(restored.status().message());
+  }
+  // Returns what `daybook verify` prints.
+  std::string Verify() const {
+    std::ostringstream out;
+    VerifyCommand().run({repository_.name()}, out).IgnoreError();
+    return out.str();
   }
   std::vector<std::string> Faults() const {
     return CheckObjects(repository_, Catalog::Read(repository_).value()).value();

@@ -1,13 +1,11 @@
 #include "daybook/erasure/internal/peers/roster.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/host_name.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/status.h"
@@ -20,8 +18,7 @@ namespace {
 std::string NewInstanceId() { return UuidSource::System().New(Clock::System().Now()).ToString(); }
 
 std::string WithHostName(const std::string& path) {
-  std::array<char, 256> host = {};
-  return ReplaceInvalidUtf8(absl::StrCat(gethostname(host.data(), host.size() - 1) == 0 ? host.data() : "", ":", path));
+  return absl::StrCat(daybook::internal::HostName(), ":", ReplaceInvalidUtf8(path));
 }
 
 // Containers can share a host name and a path, and another machine can inherit an address.

@@ -1,7 +1,7 @@
 # The clustered engine: several instances of a service share one log, which Kafka keeps.
 daybook_module(cluster
   SOURCES internal/admission.cc internal/announced_address.cc internal/candidacy.cc internal/copier.cc
-          internal/copy_range.cc internal/duties.cc internal/follower.cc internal/foresee.cc internal/instance.cc
+          internal/replica_range.cc internal/duties.cc internal/follower.cc internal/foresee.cc internal/instance.cc
           internal/instance_copy.cc internal/joint_consumer.cc internal/journal_batch.cc internal/journal_checks.cc
           internal/journal_commit_point.cc internal/journal_leader.cc internal/journal_place.cc
           internal/journal_record.cc internal/journal_rules.cc internal/journal_survey.cc internal/journal_topic.cc
@@ -28,7 +28,7 @@ daybook_module(cluster_data
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(cluster_test
-    SOURCES tests/copy_range_test.cc tests/follower_test.cc tests/instance_copy_test.cc tests/instance_test.cc
+    SOURCES tests/replica_range_test.cc tests/follower_test.cc tests/instance_copy_test.cc tests/instance_test.cc
             tests/joint_consumer_test.cc tests/journal_batch_test.cc tests/journal_commit_point_test.cc
             tests/journal_import_test.cc tests/journal_leader_test.cc tests/journal_record_test.cc
             tests/journal_rules_test.cc tests/journal_watch_test.cc tests/member_test.cc tests/movable_replica_test.cc

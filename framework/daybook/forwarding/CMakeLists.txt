@@ -7,7 +7,7 @@ daybook_add_protos(daybook_forwarding_proto GRPC ROOT ${PROJECT_SOURCE_DIR}/prot
 
 # Commands between the instances of a cluster, over gRPC.
 daybook_module(forwarding
-  SOURCES internal/channel.cc internal/command_links.cc internal/command_server.cc internal/copy_reading.cc
+  SOURCES internal/channel.cc internal/command_links.cc internal/command_server.cc internal/replica_reads.cc
           internal/folder_copy.cc internal/folder_service.cc internal/log_name.cc internal/page_writer.cc
           internal/protocol.cc internal/remote_event_store.cc internal/secret_check.cc internal/wire.cc
           $<TARGET_OBJECTS:daybook_forwarding_proto>

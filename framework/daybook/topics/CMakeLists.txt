@@ -5,7 +5,7 @@ daybook_module(topics
           internal/schemas_topic.cc internal/topic_copies.cc internal/cluster/backup_catch_up.cc
           internal/cluster/borrowed_replicas.cc internal/cluster/checkpoint_advance.cc
           internal/cluster/cluster_import.cc internal/cluster/cluster_page.cc internal/cluster/cluster_probes.cc
-          internal/cluster/cluster_report.cc internal/cluster/cluster_watch.cc internal/cluster/copy_folders.cc
+          internal/cluster/cluster_report.cc internal/cluster/cluster_watch.cc internal/cluster/replica_folders.cc
           internal/cluster/damaged_replicas.cc internal/cluster/expired_replica.cc internal/cluster/idle_processes.cc
           internal/cluster/import_source.cc internal/cluster/journal_cut.cc internal/cluster/journal_start.cc
           internal/cluster/leave_cluster.cc internal/cluster/lent_replicas.cc internal/cluster/relocate.cc

@@ -40,12 +40,12 @@
 #include "daybook/topics/internal/cluster/cluster_page.h"
 #include "daybook/topics/internal/cluster/cluster_probes.h"
 #include "daybook/topics/internal/cluster/cluster_watch.h"
-#include "daybook/topics/internal/cluster/copy_folders.h"
 #include "daybook/topics/internal/cluster/damaged_replicas.h"
 #include "daybook/topics/internal/cluster/expired_replica.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/internal/cluster/leave_cluster.h"
 #include "daybook/topics/internal/cluster/relocate.h"
+#include "daybook/topics/internal/cluster/replica_folders.h"
 #include "daybook/topics/internal/cluster/store_folders.h"
 #include "daybook/topics/internal/hosted_bus.h"
 #include "daybook/topics/internal/kafka_settings.h"
@@ -100,12 +100,12 @@ DAYBOOK_FLAG(std::string, cluster_zone, "Cluster", "",
 namespace daybook::topics {
 namespace {
 
-// Whether the copies here stay up to date. An instance that is cut off does not even learn who has taken over.
+// Whether the local replicas stay up to date. An instance that is cut off does not even learn who has taken over.
 // Each partition has its own watch, so that busy ones do not hide one that is stuck.
 absl::Status CheckFollowsJournal(const cluster::Instance& instance, std::deque<observe::LagWatch>& watches) {
   absl::Status follows;
   for (const cluster::PartitionState& known : instance.Partitions()) {
-    if (known.kind == forwarding::CopyState::Kind::kNone) continue;
+    if (known.kind == forwarding::ReplicaState::Kind::kNone) continue;
     const auto read = static_cast<std::uint64_t>(known.copy.next.value());
     follows.Update(known.copy.connection);
     follows.Update(watches[known.partition.value()].Check(read, read + known.copy.lag(), MonotonicNow()));
@@ -258,7 +258,7 @@ class ClusterExtension final : public app::Extension,
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, *bus));
     const std::size_t partitions = plan.partitions;
     replicas_ = {options.data_dir, partitions, options.outcome_retention, options.stream_directory_bytes_max};
-    options_.folders = CopyFoldersOf(replicas_);
+    options_.folders = ReplicaFoldersOf(replicas_);
     if (!options.data_dir.empty()) {
       options_.admission_file = options.data_dir + "/cluster-processes";
       options_.share_file = options.data_dir + "/cluster-share";
@@ -384,7 +384,7 @@ class ClusterExtension final : public app::Extension,
   std::size_t partitions_ = 0;        // 0 = not given
   int replication_ = 3;
   bus::KafkaOptions kafka_;
-  CopyFoldersOptions replicas_;
+  ReplicaFoldersOptions replicas_;
   const std::shared_ptr<StoreFolders> folders_ = std::make_shared<StoreFolders>();
   bus::Bus* bus_ = nullptr;
   internal::ClusterLog* log_ = nullptr;  // the engine's: it needs the bus, which the host keeps

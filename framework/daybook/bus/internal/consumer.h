@@ -97,8 +97,8 @@ struct PartitionProgress {
 //      when a partition has another leader, which may lack records. It may read from the former leader, now a replica,
 //      for up to metadata_interval.
 //   3. What is read ahead is bounded by queue_bytes_max; a reader that does not poll stops the fetching.
-//   4. A broker that cannot be reached is no error of Poll: batches stay empty, health() says why, and it goes on by
-//      itself once the broker is back.
+//   4. Poll does not fail while a broker is unreachable. Its batches stay empty, health() says why, and it resumes
+//      once the broker is back.
 class Consumer {
  public:
   virtual ~Consumer() = default;

@@ -68,8 +68,8 @@ class Membership {
   // Waits at most `timeout` for a change, and lets go of what the last call said to be kRevoked.
   // kPermissionDenied (a missing right) or kInvalidArgument (such as the session timeout): for as long as the brokers
   // refuse this member, which keeps trying to join if Poll is called again.
-  // kFailedPrecondition: the client has failed for good. kNotFound: a topic does not exist. A broker that cannot be
-  // reached is no error: nothing changes until the session is over, then kLost.
+  // kFailedPrecondition: the client has failed for good. kNotFound: a topic does not exist. An unreachable broker is
+  // not an error: the assignment stays until the session expires, and is then reported as kLost.
   virtual absl::StatusOr<std::optional<OwnershipChange>> Poll(absl::Duration timeout) = 0;
 
   // Leaves the group, so that its partitions go to another member at once.

@@ -92,7 +92,7 @@ void Candidacy::Observe(absl::Duration elapsed) {
   if (members_) watched.insert(members_->begin(), members_->end());
   for (const PartitionState& known : options_.partitions()) {
     watched.insert(known.term.address);
-    seen.next_offsets.push_back(known.kind == forwarding::CopyState::Kind::kNone ? -1 : known.copy.next.value());
+    seen.next_offsets.push_back(known.kind == forwarding::ReplicaState::Kind::kNone ? -1 : known.copy.next.value());
     if (contact.is_reached || known.copy.connection.ok()) continue;
     seen.journal.Update(
         absl::UnavailableError(absl::StrCat("it cannot reach Kafka (", known.copy.connection.message(), ")")));

@@ -51,7 +51,7 @@ struct FollowerStats {
   absl::Status connection;  // OK, or why no broker can be reached; kPermissionDenied: the brokers refuse this instance
   Term term;
 
-  // Records that the copy lacks, as far as it knows.
+  // Records that the replica lacks, as far as it knows.
   std::uint64_t lag() const {
     // The leader applies its records before it reads them, so it can be ahead of what the brokers have said.
     return end.has_value() && *end > next ? static_cast<std::uint64_t>(end->value() - next.value()) : 0;
@@ -77,7 +77,7 @@ class Follower {
  public:
   // Continues where the store was left, or begins with the first record if the store is empty. Bus and store outlive
   // it, and nobody else writes to the store. Errors:
-  //   kFailedPrecondition  the store is not a copy of this journal, or somebody else has written to it
+  //   kFailedPrecondition  the store is not a replica of this journal, or somebody else has written to it
   //                        (REPLICA_MISMATCH), or the journal is not the one that was copied (OFFSET_OUT_OF_RANGE,
   //                        TOPIC_RECREATED or PARTITION_GONE). The message says what to do.
   //   kUnavailable         no broker answered in time

@@ -16,7 +16,7 @@ struct Foreseen {
   store::Appended appended;
 };
 
-// Checks a batch as Append does, and writes nothing. It is called before the batch is sent, because one that no copy
+// Checks a batch as Append does, and writes nothing. It is called before the batch is sent, because one that no replica
 // can apply would stop all of them. Errors as EventStore::Append.
 // Precondition: nobody else writes to the store.
 absl::StatusOr<Foreseen> Foresee(store::EventStore& store, const store::Batch& batch);

@@ -10,7 +10,7 @@
 #include "daybook/cluster/internal/follower.h"
 #include "daybook/cluster/internal/journal_rules.h"
 #include "daybook/core/strong.h"
-#include "daybook/forwarding/internal/copy_state.h"
+#include "daybook/forwarding/internal/replica_state.h"
 #include "daybook/runtime/internal/forwarding_partition.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
@@ -25,7 +25,7 @@ struct PartitionState {
   FollowerStats copy;
   Position position;  // where the log ends here
   absl::Status health;
-  forwarding::CopyState::Kind kind = forwarding::CopyState::Kind::kKept;  // kNone: `copy` is about one that is made now
+  forwarding::ReplicaState::Kind kind = forwarding::ReplicaState::Kind::kKept;  // kNone: `copy` describes a new replica
   absl::Status damage = {};  // OK, or why the local replica does not count until it has been replaced
 };
 
@@ -40,16 +40,16 @@ class HostedPartition : public runtime::SharedPartition {
   virtual void Assign(bus::Generation generation) = 0;
   virtual void Unassign() = 0;
 
-  // For executors. It stays while leaders and copies come and go.
+  // For executors. It stays while leaders and replicas come and go.
   virtual runtime::Partition& partition() = 0;
-  // The copy here, until the pointer is gone. Null: there is none, or it is not complete.
+  // The replica here, until the pointer is gone. Null: there is none, or it is not complete.
   virtual std::shared_ptr<store::EventStore> copy() = 0;
   virtual PartitionState state() const = 0;
   // OK, or why this instance cannot be the leader again before a restart.
   virtual absl::Status health() const = 0;
 
   virtual void Stop(absl::Duration grace) = 0;
-  // Ends this instance's term without waiting for a successor, and begins no other. The copy stays, and continues to
+  // Ends this instance's term without waiting for a successor, and begins no other. The replica stays, and continues to
   // follow the journal. health() is `why` from then on.
   virtual void Fence(const absl::Status& /*why*/) { Unassign(); }
 };

@@ -174,7 +174,7 @@ absl::Status ImportTarget::EndEvents() {
 }
 
 absl::Status ImportTarget::Add(CommandId id, v1::Outcome outcome) {
-  // Whoever gets this answer again may wait for the whole copy. Each read model shows that as soon as it is built.
+  // Whoever gets this answer again may wait for the whole import. Each read model shows that as soon as it is built.
   outcome.set_position(copy_.DurableWatermark().value());
   const Timestamp decided_at = Timestamp::FromMicros(outcome.decided_at_us());
   store::OutcomeRow row = {id, decided_at, codec::SerializeDeterministically(outcome)};

@@ -22,9 +22,9 @@
 
 namespace daybook::cluster::internal {
 
-// One partition of a journal into which a data directory is copied, and the copy of that partition in this process.
+// One partition of a journal into which a data directory is copied, and the replica of that partition in this process.
 //
-// It is given everything that belongs into the partition, in the same order each time. What the copy has already is
+// It is given everything that belongs into the partition, in the same order each time. What the replica has already is
 // compared, and the rest is written. So an interrupted import continues where it was, and one that has ended can be
 // checked.
 //
@@ -70,7 +70,7 @@ class ImportTarget {
   absl::Status Add(CommandId id, v1::Outcome outcome);
   absl::Status Add(const store::DeadlineRow& row);
   absl::Status Add(const store::InputPosition& input);
-  // Returns once the journal holds all of it, and the copy is equal to the journal.
+  // Returns once the journal holds all of it, and the replica is equal to the journal.
   absl::Status End();
 
  private:
@@ -94,10 +94,10 @@ class ImportTarget {
 
   // Of the present pass.
   Pass pass_ = Pass::kWrite;
-  Position had_;     // how far the copy went when it began
+  Position had_;     // how far the replica went when it began
   Position passed_;  // of the last event that was given
   std::unique_ptr<store::EventCursor> cursor_;
-  std::optional<std::vector<store::DeadlineRow>> deadlines_;  // of the copy, once they are needed
+  std::optional<std::vector<store::DeadlineRow>> deadlines_;  // of the replica, once they are needed
   store::Batch batch_;
   std::size_t bytes_ = 0;
 };

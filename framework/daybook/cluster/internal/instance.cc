@@ -41,7 +41,7 @@ namespace daybook::cluster {
 namespace {
 
 constexpr absl::Duration kLogEvery = absl::Seconds(5);
-// For copies that come and go. Each has a reader of its own.
+// For replicas that come and go. Each has a reader of its own.
 constexpr std::size_t kQueueBytes = 16 * 1024 * 1024;
 constexpr absl::Duration kBrokerTimeout = absl::Seconds(5);
 constexpr absl::Duration kSearchTimeout = absl::Seconds(30);
@@ -58,8 +58,8 @@ absl::Status CheckComplete(const bus::TopicPartition& journal, const Term& term)
                     "IMPORT_UNFINISHED");
 }
 
-// The same without copies. An import closes the partitions in their order, and opens them again in the same order: as
-// long as it has not ended, the first or the last one is closed.
+// Checks for an unfinished import without a local replica. An import closes the partitions in order, and reopens them
+// in the same order. So the first or the last one is closed until it ends.
 absl::Status CheckComplete(bus::Bus& bus, const std::string& topic, std::size_t partitions) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::unique_ptr<LeaderSearch> search, LeaderSearch::Open(bus));
   const absl::Duration until = MonotonicNow() + kSearchTimeout;
@@ -77,8 +77,8 @@ absl::Status CheckComplete(bus::Bus& bus, const std::string& topic, std::size_t 
 }
 
 // It is kept by a store, which may outlive the bus. So it must not keep the watch, which reads from the bus.
-forwarding::CopyPlace PlaceOfLeader(const std::weak_ptr<LeaderWatch>& leaders, PartitionId partition) {
-  forwarding::CopyPlace place;
+forwarding::ReplicaLocation PlaceOfLeader(const std::weak_ptr<LeaderWatch>& leaders, PartitionId partition) {
+  forwarding::ReplicaLocation place;
   place.address = [leaders, partition] {
     const std::shared_ptr<LeaderWatch> watch = leaders.lock();
     return watch == nullptr ? std::string() : watch->TermOf(partition).address;
@@ -163,12 +163,12 @@ absl::StatusOr<std::unique_ptr<Instance>> Instance::Open(const InstanceOptions& 
   std::unique_ptr<Instance> instance(new Instance(options));
   DAYBOOK_RETURN_IF_ERROR(instance->Connect(bus));
   DAYBOOK_RETURN_IF_ERROR(CheckComplete(bus, options.journal, stores.size()));
-  DAYBOOK_RETURN_IF_ERROR(instance->CheckStoredCopies(stores.size()));
+  DAYBOOK_RETURN_IF_ERROR(instance->CheckStoredReplicas(stores.size()));
   DAYBOOK_ASSIGN_OR_RETURN(auto history,
                            internal::ReadImportedHistory(bus, options.journal, stores.size(), kSearchTimeout));
   for (std::size_t i = 0; i < stores.size(); ++i) stores[i]->KeepInputs(history[i]);
   for (auto& inputs : history) instance->history_.push_back(internal::EncodeHistory(std::move(inputs)));
-  DAYBOOK_RETURN_IF_ERROR(instance->OpenMovingCopies(stores));
+  DAYBOOK_RETURN_IF_ERROR(instance->OpenMovableReplicas(stores));
   std::vector<runtime::CommandTransport*> transports;
   for (std::size_t i = 0; i < stores.size(); ++i) {
     instance->transports_.push_back(std::make_unique<LeaderRefreshingTransport>(
@@ -243,7 +243,7 @@ absl::Status Instance::OpenReplicas(const std::vector<store::EventStore*>& store
   return started.ok() ? started : Follower::CannotContinue(started, options_.journal);
 }
 
-absl::Status Instance::CheckStoredCopies(std::size_t partitions) {
+absl::Status Instance::CheckStoredReplicas(std::size_t partitions) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto joint,
                            internal::JointConsumer::Open(*bus_, {.name = "journal-check",
                                                                  .isolation = bus::Isolation::kReadUncommitted,
@@ -269,12 +269,12 @@ absl::Status Instance::CheckStoredCopies(std::size_t partitions) {
   return started.ok() ? started : Follower::CannotContinue(started, options_.journal);
 }
 
-absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores) {
+absl::Status Instance::OpenMovableReplicas(const std::vector<MovingStore*>& stores) {
   DAYBOOK_ASSIGN_OR_RETURN(leaders_, LeaderWatch::Start(*bus_, options_.journal, stores.size()));
   const auto name_log = [terms = terms_](v1::LogName& name) { terms->Name(name); };
   DAYBOOK_ASSIGN_OR_RETURN(
       remote_, forwarding::CommandLinks::Open({.tls = options_.tls, .name_log = name_log, .secret = options_.secret}));
-  std::vector<forwarding::CopyPlace> places;
+  std::vector<forwarding::ReplicaLocation> places;
   for (std::uint32_t i = 0; i < stores.size(); ++i) places.push_back(PlaceOfLeader(leaders_, PartitionId(i)));
   peer_logs_ = std::make_shared<internal::PeerLogs>(
       internal::PeerLogs::Options{std::bind_front(&forwarding::CommandLinks::Read, remote_), places, options_.build,
@@ -286,12 +286,12 @@ absl::Status Instance::OpenMovingCopies(const std::vector<MovingStore*>& stores)
     options.replica = OptionsOf(partition, stores.size());
     options.replica.follower.queue_bytes_max = kQueueBytes;
     options.replica.follower.broker_timeout = kBrokerTimeout;
-    // Its successor may have to get a copy first.
+    // Its successor may have to get a replica first.
     options.replica.drain_timeout = absl::InfiniteDuration();
     options.folders = options_.folders;
     options.copies = options_.copies;
     options.move_after = options_.copies_move_after;
-    options.copies_elsewhere = [this, partition] { return guard_->CountVerifiedElsewhere(partition); };
+    options.replicas_elsewhere = [this, partition] { return guard_->CountVerifiedElsewhere(partition); };
     options.fetch = [this, partition](const auto& is_over) {
       return guard_->source().Fetch(partition, std::nullopt, is_over);
     };
@@ -351,7 +351,7 @@ absl::Status Instance::DescribeLoss(const std::string& finding) const {
   std::vector<std::optional<Position>> ends;
   for (const PartitionState& known : Partitions()) {
     ends.emplace_back();
-    if (known.kind != forwarding::CopyState::Kind::kNone) ends.back() = known.position;
+    if (known.kind != forwarding::ReplicaState::Kind::kNone) ends.back() = known.position;
   }
   return internal::JournalLost(options_.journal, finding, internal::DescribeReplica(ends));
 }
@@ -414,7 +414,7 @@ absl::Status Instance::Serve(const bus::CommandRouter& router) {
   server.tls = options_.tls;
   server.secret = options_.secret;
   server.clock = &clock_;
-  server.copies = [this] { return Copies(); };
+  server.copies = [this] { return ReplicaStates(); };
   server.journal = options_.journal;
   server.respond = [this](const std::string& subject, const std::string& body) -> absl::StatusOr<std::string> {
     if (subject == internal::ReplicaGuard::kSubject) return guard_->Respond(body);
@@ -576,8 +576,8 @@ absl::Status Instance::isolation() const {
   return sources_->isolation();
 }
 
-std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> Instance::OtherCopies() const {
-  std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> responses;
+std::map<std::string, absl::StatusOr<std::vector<forwarding::ReplicaState>>> Instance::PeerReplicas() const {
+  std::map<std::string, absl::StatusOr<std::vector<forwarding::ReplicaState>>> responses;
   for (const auto& [address, peer] : peers_->states()) {
     if (peer.response) responses.emplace(address, *peer.response);
   }
@@ -607,8 +607,8 @@ std::vector<std::string> Instance::IsolatedPeers() const {
   return addresses;
 }
 
-std::vector<forwarding::CopyState> Instance::Copies() const {
-  std::vector<forwarding::CopyState> all;
+std::vector<forwarding::ReplicaState> Instance::ReplicaStates() const {
+  std::vector<forwarding::ReplicaState> all;
   for (const PartitionState& known : Partitions()) {
     all.push_back({known.copy.lag(), known.health.ok() ? known.damage : known.health, known.kind});
   }

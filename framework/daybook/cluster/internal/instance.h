@@ -30,8 +30,8 @@
 #include "daybook/cluster/internal/replica.h"
 #include "daybook/forwarding/internal/command_links.h"
 #include "daybook/forwarding/internal/command_server.h"
-#include "daybook/forwarding/internal/copy_state.h"
 #include "daybook/forwarding/internal/folder_copy.h"
+#include "daybook/forwarding/internal/replica_state.h"
 #include "daybook/runtime/internal/command_transport.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
@@ -67,15 +67,15 @@ struct InstanceOptions {
   std::optional<TlsFiles> tls;  // between the instances; nullopt: no TLS
   // Limits, clock and ids of each partition.
   runtime::PartitionOptions partition;
-  absl::Duration catch_up_timeout = absl::Hours(1);   // for Open, to read what the copies lack
+  absl::Duration catch_up_timeout = absl::Hours(1);   // for Open, to read what the replicas lack
   absl::Duration session_timeout = absl::Seconds(6);  // a silent instance's partitions go to others after this time
   absl::Duration drain_timeout = absl::Seconds(10);   // see ReplicaOptions
   forwarding::MakeFolder make_folder;                 // for new instances (instance_copy.h); empty: they get none
-  // How many instances have a copy of each partition. 0: all.
+  // How many instances have a replica of each partition. 0: all.
   std::size_t copies = 0;
   // With `copies`: how long a replica may be missing, and how long the group must be stable before a rebalancing.
   absl::Duration copies_move_after = absl::Minutes(5);
-  CopyFolders folders;
+  ReplicaFolders folders;
   // Between two checks of the journal's topic. A deletion takes four of them to confirm.
   absl::Duration journal_check_interval = absl::Seconds(2);
   int replication = 0;  // topic_health() reports a topic with fewer replicas
@@ -128,7 +128,7 @@ struct StalledWork {
 // Checks the instance's address and certificate as its peers would. Instance::Open does so, too. kInvalidArgument.
 absl::Status CheckReachable(const InstanceOptions& options);
 
-// One process of a cluster. It has a copy of each partition, or of some, decides some, and takes commands for all.
+// One process of a cluster. It has a replica of each partition, or of some, decides some, and takes commands for all.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto instance, Instance::Open(options, bus, stores));
 //   Executor<Payee> payees(instance->partition());
@@ -145,7 +145,7 @@ class Instance {
   // the journal does not hold the whole log yet (journal_import.h).
   static absl::StatusOr<std::unique_ptr<Instance>> Open(const InstanceOptions& options, bus::Bus& bus,
                                                         const std::vector<store::EventStore*>& stores);
-  // The same with options.copies. The stores are empty: copies come and go while the instance runs.
+  // The same with options.copies. The stores are empty: replicas come and go while the instance runs.
   static absl::StatusOr<std::unique_ptr<Instance>> Open(const InstanceOptions& options, bus::Bus& bus,
                                                         const std::vector<MovingStore*>& stores);
   ~Instance();
@@ -174,7 +174,7 @@ class Instance {
 
   // Where the others reach it. Empty before Start.
   const std::string& address() const { return address_; }
-  // OK, or why this instance decides nothing, or has a copy that has stopped.
+  // OK, or why this instance decides nothing, or has a replica that has stopped.
   // Reason JOURNAL_LOST: the journal was deleted, recreated or has expired. All commands are refused until a restart.
   // Reason REPLICA_EXPIRED: with a retention, records have expired before this instance read them.
   absl::Status health() const;
@@ -199,13 +199,13 @@ class Instance {
   // Partitions that were added to the topic after the journal began.
   std::size_t unused_partitions() const;
   // Returns InstanceOptions::copies.
-  std::size_t wanted_copies() const { return options_.copies; }
+  std::size_t wanted_replicas() const { return options_.copies; }
   // By their numbers.
   std::vector<PartitionState> Partitions() const;
   // The same, as far as it concerns the other instances.
-  std::vector<forwarding::CopyState> Copies() const;
+  std::vector<forwarding::ReplicaState> ReplicaStates() const;
   // The last response of each other instance, by its address.
-  std::map<std::string, absl::StatusOr<std::vector<forwarding::CopyState>>> OtherCopies() const;
+  std::map<std::string, absl::StatusOr<std::vector<forwarding::ReplicaState>>> PeerReplicas() const;
   // The zones that this instance and its peers name, by address.
   std::map<std::string, std::string> Zones() const;
   // The addresses of the instances that report their isolation.
@@ -226,8 +226,8 @@ class Instance {
   ReplicaOptions OptionsOf(PartitionId partition, std::size_t partitions);
   absl::Status OpenReplicas(const std::vector<store::EventStore*>& stores);
   // With options.copies: whether those on disk can continue. They are opened later, while this instance writes.
-  absl::Status CheckStoredCopies(std::size_t partitions);
-  absl::Status OpenMovingCopies(const std::vector<MovingStore*>& stores);
+  absl::Status CheckStoredReplicas(std::size_t partitions);
+  absl::Status OpenMovableReplicas(const std::vector<MovingStore*>& stores);
   // Takes commands for the hosted partitions, by their numbers.
   absl::Status JoinPartitions(const std::vector<runtime::CommandTransport*>& transports);
   forwarding::MakeFolder::result_type OfferReplica(PartitionId partition);
@@ -255,7 +255,7 @@ class Instance {
   std::unique_ptr<internal::WatchedProducer> producer_;
   std::unique_ptr<internal::JointConsumer> consumer_;
   std::shared_ptr<LeaderWatch> leaders_;                  // with options.copies
-  std::shared_ptr<forwarding::CommandLinks> remote_;      // likewise: reads the copies of others
+  std::shared_ptr<forwarding::CommandLinks> remote_;      // with options.copies; reads the replicas of peers
   std::shared_ptr<internal::PeerLogs> peer_logs_;         // with options.copies
   std::vector<MovingStore*> moving_stores_;               // with options.copies
   std::vector<std::unique_ptr<HostedPartition>> hosted_;  // by their numbers

@@ -12,7 +12,7 @@
 namespace daybook::cluster {
 
 // A whole store::Batch as the journal has it. It holds results: the revision that each stream had, not the one that was
-// expected. So each copy that applies the batch checks that it is equal to the leader's.
+// expected. So each replica that applies the batch checks that it is equal to the leader's.
 //
 //   const std::string bytes = EncodeBatch(batch, Position(18), {{Revision(3)}});   // appends to one stream
 //   DAYBOOK_ASSIGN_OR_RETURN(store::Batch copied, DecodeBatch(bytes));

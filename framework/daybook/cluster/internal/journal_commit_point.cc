@@ -104,7 +104,7 @@ absl::StatusOr<store::Appended> JournalCommitPoint::Commit(const store::Batch& b
   }
   if (SeededBug("store_before_journal")) DAYBOOK_RETURN_IF_ERROR(follower_.store().Append(batch).status());
   std::string bytes = EncodeBatch(batch, foreseen->first_position, foreseen->revisions, snapshots_);
-  if (bytes.size() > store::kBatchBytesMax) {  // no copy would take it
+  if (bytes.size() > store::kBatchBytesMax) {  // no replica would take it
     bytes = EncodeBatch(batch, foreseen->first_position, foreseen->revisions);
   }
   const std::vector<JournalRecord> records = MakeRecords(bytes);

@@ -61,7 +61,7 @@ class JournalCommitPoint final : public runtime::CommitPoint {
   absl::StatusOr<store::Appended> Commit(const store::Batch& batch) override;
   // Commits an empty batch.
   absl::Status Confirm() override;
-  // Sends them with the next batch, so that all copies have them. Those that wait when the term ends are lost.
+  // Sends them with the next batch, so that all replicas have them. Those that wait when the term ends are lost.
   // kResourceExhausted: too many wait.
   absl::Status WriteSnapshots(store::EventStore& store, const std::vector<store::SnapshotRow>& snapshots) override;
 

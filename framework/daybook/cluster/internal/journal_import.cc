@@ -64,7 +64,7 @@ class Import {
 
   // Reads everything before anything is written.
   absl::Status CheckLogs();
-  // Without a bus, it writes only to the copies.
+  // Without a bus, it writes only to the replicas.
   absl::Status Open(bus::Bus* bus, const std::vector<store::EventStore*>& copies);
   absl::Status Write();
   // Compares, and lets the instances begin.
@@ -414,10 +414,10 @@ absl::Status Import::AddInput(std::size_t log, const store::InputPosition& input
 
 absl::StatusOr<ImportReport> RunImport(
     const ImportOptions& options, bus::Bus* bus, const std::vector<const store::RocksEventReader*>& logs,
-    std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_copies) {
+    std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_replicas) {
   Import import(options, logs, partitions);
   DAYBOOK_RETURN_IF_ERROR(import.CheckLogs());
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<store::EventStore*> copies, open_copies());
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<store::EventStore*> copies, open_replicas());
   DAYBOOK_RETURN_IF_ERROR(import.Open(bus, copies));
   DAYBOOK_RETURN_IF_ERROR(import.Write());
   return import.Finish();
@@ -427,8 +427,8 @@ absl::StatusOr<ImportReport> RunImport(
 
 absl::StatusOr<ImportReport> ImportLogs(
     const ImportOptions& options, bus::Bus& bus, const std::vector<const store::RocksEventReader*>& logs,
-    std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_copies) {
-  return RunImport(options, &bus, logs, partitions, open_copies);
+    std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_replicas) {
+  return RunImport(options, &bus, logs, partitions, open_replicas);
 }
 
 absl::Status BeginEmptyJournal(const std::string& journal, std::size_t partitions, bus::Bus& bus) {

@@ -49,18 +49,18 @@ struct ImportReport {
 };
 
 // Copies the logs of a service that ran alone into an empty journal, so that several instances can continue.
-// `open_copies` is called only once the logs are known to fit a journal of so many partitions. It can create the topic,
+// `open_replicas` is called once the logs are known to fit a journal of so many partitions. It can create the topic,
 // and returns an empty store for each partition, which is then this instance's replica.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(const auto log, store::RocksEventReader::Open("/var/lib/payees/events/0"));
-//   DAYBOOK_ASSIGN_OR_RETURN(const ImportReport done, ImportLogs(options, bus, {log.get()}, 16, open_copies));
+//   DAYBOOK_ASSIGN_OR_RETURN(const ImportReport done, ImportLogs(options, bus, {log.get()}, 16, open_replicas));
 //
 // Events keep everything but their positions, and those too if each log becomes one partition. Process managers need
 // that, or a multiple of the old number of partitions. Repeated commands get their first outcome, with another
 // position.
 // Deadlines, inputs and timelines are kept. Snapshots are left out. At the end, the journal is compared with the logs.
 //
-// If it is interrupted, call it again with the same logs and copies, or with empty ones: it continues. Until it has
+// If it is interrupted, call it again with the same logs and replicas, or with empty ones: it continues. Until it has
 // ended, no instance begins to work on the journal.
 //
 // Thread safety: a free function. Errors:
@@ -70,7 +70,7 @@ struct ImportReport {
 //   kUnavailable         no broker answers
 absl::StatusOr<ImportReport> ImportLogs(
     const ImportOptions& options, bus::Bus& bus, const std::vector<const store::RocksEventReader*>& logs,
-    std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_copies);
+    std::size_t partitions, absl::FunctionRef<absl::StatusOr<std::vector<store::EventStore*>>()> open_replicas);
 
 // Writes the first record of each partition of an empty journal, which is then like that of a finished import without
 // events. If it is interrupted, the instances begin the other partitions themselves. Errors as ImportLogs.

@@ -12,10 +12,10 @@
 
 namespace daybook::cluster {
 
-// The input under which a copy keeps its place.
+// The input under which a replica keeps its place.
 inline constexpr std::string_view kJournalInput = "daybook.journal";
 
-// How far a copy has applied a journal. It is stored in the same write as the batch, so that a restart continues
+// How far a replica has applied a journal. It is stored in the same write as the batch, so that a restart continues
 // exactly there, and notices if the journal is another one.
 //
 //   batch.inputs.push_back(EncodePlace(place));
@@ -30,7 +30,7 @@ struct JournalPlace {
 
 store::InputPosition EncodePlace(const JournalPlace& place);
 
-// nullopt: the store is not a copy of a journal, or nothing has been applied to it yet. kDataLoss: the row is damaged.
+// nullopt: the store is not a replica of a journal, or has applied nothing yet. kDataLoss: the row is damaged.
 // kFailedPrecondition: a later release wrote it.
 absl::StatusOr<std::optional<JournalPlace>> FindPlace(store::EventStore& store);
 // Parses the value of the input. Errors as FindPlace.

@@ -20,8 +20,8 @@
 
 namespace daybook::cluster {
 
-// Knows who decides the partitions of which this instance has no copy. It looks at the end of their journals every two
-// seconds, and at once when somebody doubts what it says.
+// Tracks the leaders of the partitions that have no local replica. It reads the ends of their journals every two
+// seconds, and at once if a caller reports a stale leader.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto leaders, LeaderWatch::Start(bus, "payees.journal", 16));
 //   leaders->Watch(PartitionId(3));

@@ -28,7 +28,7 @@ namespace daybook::cluster {
 //   member->Leave();       // first, so that others take over
 //   for (auto& replica : replicas) replica->Stop(grace);
 //
-// An instance with a stopped copy leaves the group, since it could not serve what it is given. One that the
+// An instance with a stopped replica leaves the group, since it could not serve what it is given. One that the
 // brokers refuse keeps trying to join.
 //
 // Thread safety: every method from any thread.

@@ -16,7 +16,7 @@ namespace {
 
 constexpr absl::Duration kNextStep = absl::Milliseconds(100);
 constexpr absl::Duration kWhileReading = absl::Milliseconds(10);
-// Nobody waits for what the copy lacks, but the next leader. Larger pieces cost much less, with a reader for each copy.
+// Only the next leader waits for a lagging replica. Each replica has its own reader, so larger fetches cost much less.
 constexpr absl::Duration kFetchWait = absl::Milliseconds(100);
 constexpr std::size_t kFetchBytes = 1 << 20;
 // After something that failed, or that other instances are not ready for.
@@ -44,7 +44,7 @@ MovableReplica::~MovableReplica() {
   Stop(absl::ZeroDuration());
   [[maybe_unused]] const absl::Status none = partition_.Use(nullptr);
   store_.Use(options_.elsewhere);
-  std::shared_ptr<Copy> copy;
+  std::shared_ptr<OpenedReplica> copy;
   {
     absl::MutexLock lock(&mu_);
     copy.swap(copy_);
@@ -79,25 +79,25 @@ void MovableReplica::Unassign() {
 
 void MovableReplica::Fence(const absl::Status& why) {
   absl::MutexLock lock(&mu_);
-  failure_ = why;  // so no copy is made or removed any more
+  failure_ = why;  // so no replica is made or removed any more
   assigned_.reset();
   if (copy_ != nullptr) copy_->replica->Fence(why);
 }
 
 // --- What others ask -------------------------------------------------------------------------------------------------
 
-std::shared_ptr<MovableReplica::Copy> MovableReplica::Complete() const {
+std::shared_ptr<MovableReplica::OpenedReplica> MovableReplica::Complete() const {
   absl::MutexLock lock(&mu_);
   return copy_;
 }
 
 std::shared_ptr<store::EventStore> MovableReplica::copy() {
-  const std::shared_ptr<Copy> copy = Complete();
+  const std::shared_ptr<OpenedReplica> copy = Complete();
   return copy == nullptr ? nullptr : std::shared_ptr<store::EventStore>(copy, copy->store.get());
 }
 
 runtime::Leader MovableReplica::leader() const {
-  if (const std::shared_ptr<Copy> copy = Complete()) return copy->replica->leader();
+  if (const std::shared_ptr<OpenedReplica> copy = Complete()) return copy->replica->leader();
   const Term term = leaders_->TermOf(number());
   return {.term = term.writer, .address = term.address, .is_here = false};
 }
@@ -130,8 +130,8 @@ absl::Status MovableReplica::health() const {
 absl::Status MovableReplica::damage() const { return copy_ == nullptr ? closed_damage_ : copy_->replica->damage(); }
 
 PartitionState MovableReplica::state() const {
-  using Kind = forwarding::CopyState::Kind;
-  std::shared_ptr<Copy> copy;
+  using Kind = forwarding::ReplicaState::Kind;
+  std::shared_ptr<OpenedReplica> copy;
   PartitionState state;
   {
     absl::MutexLock lock(&mu_);
@@ -212,8 +212,8 @@ MovableReplica::Step MovableReplica::NextStep() const {
   return copy_ == nullptr && is_due ? Step::kGet : Step::kNothing;
 }
 
-absl::StatusOr<std::shared_ptr<MovableReplica::Copy>> MovableReplica::Open() const {
-  auto copy = std::make_shared<Copy>();
+absl::StatusOr<std::shared_ptr<MovableReplica::OpenedReplica>> MovableReplica::Open() const {
+  auto copy = std::make_shared<OpenedReplica>();
   DAYBOOK_ASSIGN_OR_RETURN(copy->store, options_.folders.open(number()));
   if (options_.replica.follower.clock != nullptr) {
     DAYBOOK_ASSIGN_OR_RETURN(const Timestamp last, runtime::LastRecordedAt(*copy->store));
@@ -269,7 +269,7 @@ absl::Status MovableReplica::Get(const std::stop_token& stop) {
     // A peer's files may have events that the journal has lost, so only Remove deletes them, after its checks.
     may_abandon = !options_.folders.has(number());
   }
-  absl::StatusOr<std::shared_ptr<Copy>> opened = Open();
+  absl::StatusOr<std::shared_ptr<OpenedReplica>> opened = Open();
   if (!opened.ok()) {
     const absl::Status& error = opened.status();
     if (internal::IsDamage(error)) {
@@ -279,7 +279,7 @@ absl::Status MovableReplica::Get(const std::stop_token& stop) {
     }
     return error;
   }
-  std::shared_ptr<Copy> copy = *std::move(opened);
+  std::shared_ptr<OpenedReplica> copy = *std::move(opened);
   {
     absl::MutexLock lock(&mu_);
     next_ = copy;
@@ -304,7 +304,7 @@ absl::Status MovableReplica::Get(const std::stop_token& stop) {
   return room;
 }
 
-absl::Status MovableReplica::Use(const std::shared_ptr<Copy>& copy) {
+absl::Status MovableReplica::Use(const std::shared_ptr<OpenedReplica>& copy) {
   DAYBOOK_RETURN_IF_ERROR(partition_.Use(std::shared_ptr<runtime::Partition>(copy, &copy->replica->partition())));
   store_.Use(std::shared_ptr<store::EventStore>(copy, copy->store.get()));
   leaders_->Forget(number());
@@ -321,7 +321,7 @@ absl::Status MovableReplica::Use(const std::shared_ptr<Copy>& copy) {
 absl::Status MovableReplica::Replace(const std::stop_token& stop) {
   leaders_->Watch(number());
   const auto close_if = [this](const auto& is_due) {
-    std::shared_ptr<Copy> copy;
+    std::shared_ptr<OpenedReplica> copy;
     {
       absl::MutexLock lock(&mu_);
       if (copy_ == nullptr || !is_due(*copy_->replica)) return absl::OkStatus();
@@ -346,7 +346,7 @@ absl::Status MovableReplica::Replace(const std::stop_token& stop) {
   return absl::OkStatus();
 }
 
-absl::Status MovableReplica::Release(std::shared_ptr<Copy> copy) {
+absl::Status MovableReplica::Release(std::shared_ptr<OpenedReplica> copy) {
   store_.Use(options_.elsewhere);
   DAYBOOK_RETURN_IF_ERROR(partition_.Use(nullptr));
   if (copy != nullptr) Close(std::move(copy));
@@ -354,11 +354,11 @@ absl::Status MovableReplica::Release(std::shared_ptr<Copy> copy) {
 }
 
 absl::Status MovableReplica::Remove() {
-  if (options_.copies_elsewhere() < options_.copies) return absl::OkStatus();  // later
-  // Without the copy, reads go to the leader that the watch knows. It has not looked since the copy was made.
+  if (options_.replicas_elsewhere() < options_.copies) return absl::OkStatus();  // later
+  // Without the replica, reads go to the leader that the watch knows. It has not polled since the replica was created.
   leaders_->Watch(number());
   if (leaders_->TermOf(number()).writer != leader().term) return absl::OkStatus();  // later
-  std::shared_ptr<Copy> copy;
+  std::shared_ptr<OpenedReplica> copy;
   {
     absl::MutexLock lock(&mu_);
     if (!failure_.ok()) return absl::OkStatus();
@@ -374,7 +374,7 @@ absl::Status MovableReplica::Remove() {
   return absl::OkStatus();
 }
 
-void MovableReplica::Close(std::shared_ptr<Copy> copy) {
+void MovableReplica::Close(std::shared_ptr<OpenedReplica> copy) {
   copy->replica->Stop(absl::ZeroDuration());
   // Its threads must not end it themselves.
   while (copy.use_count() > 1) daybook::internal::Sleep(kWhileReading);
@@ -386,7 +386,7 @@ void MovableReplica::Stop(absl::Duration grace) {
     thread_.request_stop();
     thread_.join();
   }
-  if (const std::shared_ptr<Copy> copy = Complete()) copy->replica->Stop(grace);
+  if (const std::shared_ptr<OpenedReplica> copy = Complete()) copy->replica->Stop(grace);
 }
 
 }  // namespace daybook::cluster

@@ -25,9 +25,9 @@
 
 namespace daybook::cluster {
 
-// The copies of partitions on the disk of an instance that does not keep all. Called from any thread, for different
+// The replicas on the disk of an instance that holds only some partitions. Called from any thread, for different
 // partitions at the same time.
-struct CopyFolders {
+struct ReplicaFolders {
   std::function<bool(PartitionId)> has;
   // Makes it if it is not there.
   std::function<absl::StatusOr<std::unique_ptr<store::EventStore>>(PartitionId)> open;
@@ -57,11 +57,11 @@ struct CopyFolders {
 
 struct MovableReplicaOptions {
   ReplicaOptions replica;
-  CopyFolders folders;
-  std::size_t copies = 2;  // so many other instances must have one before this one is removed
+  ReplicaFolders folders;
+  std::size_t copies = 2;  // other instances must have this many replicas before this one is removed
   absl::Duration move_after = absl::Minutes(5);
-  std::function<std::size_t()> copies_elsewhere;  // counts their verified replicas now
-  std::shared_ptr<store::EventStore> elsewhere;   // reads while there is no copy here
+  std::function<std::size_t()> replicas_elsewhere;  // counts their verified replicas now
+  std::shared_ptr<store::EventStore> elsewhere;     // reads while there is no replica here
   // Called before a new replica is opened. OK: a peer's files are in place, or the journal has all. May be empty.
   std::function<absl::Status(const std::function<bool()>& is_over)> fetch = {};
   // Called while a new replica catches up. After an error, that replica is deleted. May be empty.
@@ -70,9 +70,9 @@ struct MovableReplicaOptions {
   std::function<absl::Status(const std::function<bool()>& is_over)> fetch_replacement = {};
 };
 
-// A partition of which this instance has a copy while it needs one. It gets the copy from a peer or the journal,
-// and uses it once it is complete: until then, the former leader continues. What is no longer needed is removed, but
-// only later, so that a restart of an instance moves nothing. A damaged copy stays until its replacement is verified.
+// Holds a replica of a partition while this instance needs one. The replica comes from a peer or the journal, and the
+// former leader continues until it is complete. An unneeded replica is removed after a delay, so that a restart of an
+// instance moves nothing. A damaged replica stays until its replacement is verified.
 //
 // Thread safety: every method from any thread. Everything given outlives it.
 class MovableReplica final : public HostedPartition {
@@ -109,33 +109,33 @@ class MovableReplica final : public HostedPartition {
 
  private:
   enum class Step { kNothing, kGet, kReplace, kRemove };
-  struct Copy {
+  struct OpenedReplica {
     std::unique_ptr<store::EventStore> store;
     std::unique_ptr<Replica> replica;  // uses the store
   };
 
   PartitionId number() const { return options_.replica.partition.partition; }
-  std::shared_ptr<Copy> Complete() const ABSL_LOCKS_EXCLUDED(mu_);
+  std::shared_ptr<OpenedReplica> Complete() const ABSL_LOCKS_EXCLUDED(mu_);
 
   // Call it whenever copy_ has changed.
   void RenewBarriers() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   Step NextStep() const ABSL_LOCKS_EXCLUDED(mu_);
-  // Opens the copy, reads the journal to its end, and begins to use it. A new one is dropped if the need ends.
+  // Opens the replica, reads the journal to its end, and begins to use it. A new one is dropped if the need ends.
   absl::Status Get(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
-  absl::StatusOr<std::shared_ptr<Copy>> Open() const;
+  absl::StatusOr<std::shared_ptr<OpenedReplica>> Open() const;
   // Returns whether the replica is complete.
   bool CatchUp(Replica& replica, const std::function<bool()>& is_over) const;
   void NoteMove(const absl::Status& result) ABSL_LOCKS_EXCLUDED(mu_);
-  absl::Status Use(const std::shared_ptr<Copy>& copy) ABSL_LOCKS_EXCLUDED(mu_);
+  absl::Status Use(const std::shared_ptr<OpenedReplica>& copy) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status Replace(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status Remove() ABSL_LOCKS_EXCLUDED(mu_);
-  // Switches the readers to a peer, and closes the copy that was in use. It may be null.
-  absl::Status Release(std::shared_ptr<Copy> copy) ABSL_LOCKS_EXCLUDED(mu_);
+  // Switches the readers to a peer, and closes the replica that was in use. It may be null.
+  absl::Status Release(std::shared_ptr<OpenedReplica> copy) ABSL_LOCKS_EXCLUDED(mu_);
   absl::Status damage() const ABSL_SHARED_LOCKS_REQUIRED(mu_);
   void NoteFailure(const absl::Status& error, const absl::Status& damage) ABSL_LOCKS_EXCLUDED(mu_);
   // Ends it once nobody else uses it.
-  static void Close(std::shared_ptr<Copy> copy);
+  static void Close(std::shared_ptr<OpenedReplica> copy);
 
   const MovableReplicaOptions options_;
   bus::Bus& bus_;
@@ -150,12 +150,12 @@ class MovableReplica final : public HostedPartition {
   std::string address_ ABSL_GUARDED_BY(mu_);
   absl::Status move_error_ ABSL_GUARDED_BY(mu_);
   std::optional<bus::Generation> assigned_ ABSL_GUARDED_BY(mu_);
-  std::shared_ptr<Copy> copy_ ABSL_GUARDED_BY(mu_);         // complete
-  std::shared_ptr<Copy> next_ ABSL_GUARDED_BY(mu_);         // still reads the journal
-  absl::Status failure_ ABSL_GUARDED_BY(mu_);               // there can be no copy here
-  absl::Status closed_damage_ ABSL_GUARDED_BY(mu_);         // of files that cannot be used at all
-  std::uint64_t moves_ ABSL_GUARDED_BY(mu_) = 0;            // changes of copy_
-  std::uint64_t barrier_at_move_ ABSL_GUARDED_BY(mu_) = 0;  // replaces the barriers from before the last one
+  std::shared_ptr<OpenedReplica> copy_ ABSL_GUARDED_BY(mu_);  // complete
+  std::shared_ptr<OpenedReplica> next_ ABSL_GUARDED_BY(mu_);  // still reads the journal
+  absl::Status failure_ ABSL_GUARDED_BY(mu_);                 // there can be no replica here
+  absl::Status closed_damage_ ABSL_GUARDED_BY(mu_);           // of files that cannot be used at all
+  std::uint64_t moves_ ABSL_GUARDED_BY(mu_) = 0;              // changes of copy_
+  std::uint64_t barrier_at_move_ ABSL_GUARDED_BY(mu_) = 0;    // replaces the barriers from before the last one
 
   absl::Mutex stop_mu_;  // held by the one who joins
   std::jthread thread_;

@@ -31,7 +31,7 @@ class MovingStore final : public store::MovableLog {
  public:
   // Before any other call.
   void Use(std::shared_ptr<store::EventStore> store) ABSL_LOCKS_EXCLUDED(mu_);
-  // Input positions that never change, so FindInputPosition has them without a copy, too.
+  // Input positions that never change, so FindInputPosition has them without a replica, too.
   void KeepInputs(std::vector<store::InputPosition> inputs) ABSL_LOCKS_EXCLUDED(mu_);
 
   absl::StatusOr<store::Appended> Append(const store::Batch& batch) override;

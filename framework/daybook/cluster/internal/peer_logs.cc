@@ -170,8 +170,8 @@ void PeerLogs::NoteFailedRead(PartitionId partition) {
   }
 }
 
-forwarding::CopyPlace PeerLogs::ResponsiveLeader(PartitionId partition) {
-  forwarding::CopyPlace place;
+forwarding::ReplicaLocation PeerLogs::ResponsiveLeader(PartitionId partition) {
+  forwarding::ReplicaLocation place;
   place.address = [self = shared_from_this(), partition] {
     const std::string address = self->SourceOf(partition);
     return self->FailureAt(partition, address).ok() ? address : "";

@@ -49,7 +49,7 @@ class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
     std::function<absl::Status(const std::string& address, const v1::ReadRequest&, absl::Duration timeout,
                                v1::ReadAnswer&)>
         call;
-    std::vector<forwarding::CopyPlace> leaders;  // by partition
+    std::vector<forwarding::ReplicaLocation> leaders;  // by partition
     std::string build;
     absl::Duration failover_time;  // a partition that is silent for longer is unreachable
     RisingClock* clock = nullptr;  // is set forward to the peers' times, until Stop
@@ -80,7 +80,7 @@ class PeerLogs : public std::enable_shared_from_this<PeerLogs> {
 
   // Returns the source for reads of single streams. It has no address while the source is known not to respond, so that
   // only the first read blocks its thread.
-  forwarding::CopyPlace ResponsiveLeader(PartitionId partition);
+  forwarding::ReplicaLocation ResponsiveLeader(PartitionId partition);
   // Calls the leader on this thread. It fails at once while the leader is known not to respond.
   absl::StatusOr<LogPage> Query(const v1::LogQuery& query);
   // Returns an unfiltered page of the last second that has this position, or null. Live subscribers share them.

@@ -22,7 +22,7 @@ namespace daybook::cluster::internal {
 
 // What an instance knows of another one.
 struct PeerState {
-  std::optional<absl::StatusOr<std::vector<forwarding::CopyState>>> response =
+  std::optional<absl::StatusOr<std::vector<forwarding::ReplicaState>>> response =
       {};                                     // to the last call; nullopt before the first
   std::optional<v1::PeerReport> report = {};  // if a recent one has arrived
 

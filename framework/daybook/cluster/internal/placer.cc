@@ -10,7 +10,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/cluster/internal/copy_range.h"
+#include "daybook/cluster/internal/replica_range.h"
 #include "daybook/runtime/internal/noted_processes.h"
 
 namespace daybook::cluster::internal {
@@ -295,7 +295,7 @@ void Placer::FollowGroup() {
   const auto count = static_cast<std::size_t>(absl::c_count(is_led, true));
   if (options_.copies > 0 && count > 0) {
     using enum MovableReplica::Need;
-    const PartitionRange kept = CopiesFor({first, first + count}, is_led.size(), options_.copies);
+    const PartitionRange kept = ReplicaRangeFor({first, first + count}, is_led.size(), options_.copies);
     for (std::uint32_t i = 0; i < is_led.size(); ++i)
       SetNeed(i, is_led[i] ? kNow : kept.Has(PartitionId(i)) ? kSoon : kNone);
   }

@@ -41,7 +41,7 @@ class Placer {
   // The options outlive it, and the rest must be usable until Stop.
   Placer(const InstanceOptions& options, Peers& peers, ProgressWatch& progress);
 
-  // The partitions must be usable until Stop. With options.copies, they are MovingCopies, and `leaders` is set.
+  // The partitions must be usable until Stop. With options.copies, they are MovableReplicas, and `leaders` is set.
   absl::Status Start(std::string address, std::vector<HostedPartition*> partitions, LeaderWatch* leaders,
                      Refuse refuse);
   void Stop() { thread_ = {}; }

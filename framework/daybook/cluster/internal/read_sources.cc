@@ -51,7 +51,7 @@ void ReadSources::Update() {
   bool lacks_partition = false;
   for (const PartitionState& known : options_.partitions()) {
     std::int64_t next = known.copy.next.value();
-    if (options_.logs != nullptr && known.kind == forwarding::CopyState::Kind::kNone) {
+    if (options_.logs != nullptr && known.kind == forwarding::ReplicaState::Kind::kNone) {
       next = ChoosePeer(known, peers);
       lacks_partition = lacks_partition || !options_.logs->CheckReachable(known.partition).ok();
     }

@@ -38,11 +38,11 @@ struct ReplicaOptions {
   std::function<bool()> may_lead = [] { return true; };
   // Whether an assigned instance may end this term of its own generation at once. It must not call the replica.
   std::function<bool(const Term&)> may_replace = [](const Term&) { return false; };
-  // As in CopyFolders. May be empty.
+  // As in ReplicaFolders. May be empty.
   std::function<absl::Status(store::EventStore&)> known_damage = {};
 };
 
-// One partition on one instance: its copy, and, while this instance is the leader, the partition that decides.
+// One partition on one instance: its store, and, while this instance is the leader, the partition that decides.
 //
 //   DAYBOOK_ASSIGN_OR_RETURN(auto replica, Replica::Open(options, bus, *producer, *store));
 //   Executor<Payee> payees(replica->partition());
@@ -80,18 +80,18 @@ class Replica final : public HostedPartition {
   // The store outlives this object, so nobody has to keep it.
   std::shared_ptr<store::EventStore> copy() override { return {std::shared_ptr<void>(), &follower_->store()}; }
   PartitionState state() const override;
-  // Waits until the copy has all that the journal holds now. kDeadlineExceeded.
+  // Waits until the replica has all that the journal holds now. kDeadlineExceeded.
   absl::Status CatchUp(absl::Duration timeout) { return follower_->ReadToEnd(timeout); }
   bool is_leader() const;
   runtime::Leader leader() const override;
   std::uint64_t RequestBarrier() override { return follower_->AskEnd(); }
   bool HasReachedBarrier(std::uint64_t asked) const override { return follower_->HasReadTo(asked); }
-  // OK, or why the copy has stopped. Then this instance cannot be the leader again before a restart.
+  // OK, or why the replica has stopped. Then this instance cannot be the leader again before a restart.
   absl::Status health() const override;
   // As in PartitionState.
   absl::Status damage() const;
 
-  // Ends the term and the copy. After Unassign the leader first waits for another instance to begin. `grace` is for
+  // Ends the term and the replica. After Unassign the leader first waits for another instance to begin. `grace` is for
   // both.
   void Stop(absl::Duration grace) override;
 

@@ -131,7 +131,7 @@ absl::StatusOr<std::string> ReplicaGuard::Respond(const std::string& body) {
     checks.wanted_from = std::max(checks.wanted_from, wanted_from);
     if (checks.passed_from < wanted_from) return absl::UnavailableError("it is verifying its replica");
   }
-  if (state.kind != forwarding::CopyState::Kind::kKept) return absl::NotFoundError("it keeps no replica");
+  if (state.kind != forwarding::ReplicaState::Kind::kKept) return absl::NotFoundError("it keeps no replica");
   return "";
 }
 

@@ -116,7 +116,7 @@ TEST_F(InstanceTest, EveryInstanceTakesEveryCommand) {
 
 TEST_F(InstanceTest, APauseForABackupReachesTheOtherLeaders) {
   Instance& asking = AnyNode(0)->instance();
-  ASSERT_TRUE(testing::Eventually([&] { return asking.OtherCopies().size() == 2; }));
+  ASSERT_TRUE(testing::Eventually([&] { return asking.PeerReplicas().size() == 2; }));
   asking.Leave();
   ASSERT_TRUE(
       testing::Eventually([&] { return std::ranges::none_of(asking.Partitions(), &PartitionState::is_leader); }));
@@ -265,7 +265,7 @@ TEST(IsolationTest, AnotherClusterAtALeadersAddressExecutesNothing) {
   Node stranger(*staging, reused);
   ASSERT_TRUE(ComesToLead(stranger, kPartitions));
   ASSERT_TRUE(testing::Eventually(
-      [&] { return ReasonOf(sender.instance().OtherCopies()[reused.address].status()) == "WRONG_CLUSTER"; }));
+      [&] { return ReasonOf(sender.instance().PeerReplicas()[reused.address].status()) == "WRONG_CLUSTER"; }));
 
   const Outcome outcome =
       sender.accounts().ExecuteAndWait("1", runtime::Open(), {.deadline = absl::Now() + absl::Milliseconds(300)});

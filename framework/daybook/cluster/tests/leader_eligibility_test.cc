@@ -44,7 +44,7 @@ class SimulatedGroup {
     for (const auto& [other, report] : reports_) {
       if (other == name) continue;
       PeerState& peer = seen.peers[other];
-      peer.response = std::vector<forwarding::CopyState>();
+      peer.response = std::vector<forwarding::ReplicaState>();
       if (cut.contains(name + other)) peer.response = absl::UnavailableError("cut");
       if (!cut.contains(name + other) || !cut.contains(other + name)) peer.report = report;
     }

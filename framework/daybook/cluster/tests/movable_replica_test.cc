@@ -32,7 +32,7 @@
 namespace daybook::cluster::moving_copy_test {
 namespace {
 
-using forwarding::CopyState;
+using forwarding::ReplicaState;
 using runtime::Account;
 using runtime::Outcome;
 
@@ -44,7 +44,7 @@ constexpr int kNodes = 4;
 // reads the whole journal.
 class MemoryFolders {
  public:
-  CopyFolders Folders() {
+  ReplicaFolders Folders() {
     return {.has =
                 [this](PartitionId partition) {
                   absl::MutexLock lock(&mu_);
@@ -152,23 +152,23 @@ class MovableReplicaTest : public ::testing::Test {
   }
 
   // How many nodes have a copy of each partition that is up to date.
-  std::vector<int> Copies() {
+  std::vector<int> ReplicaCounts() {
     std::vector<int> copies(kPartitions);
     for (const auto& node : nodes_) {
       const std::vector<PartitionState> known = node->instance().Partitions();
-      for (std::size_t i = 0; i < kPartitions; ++i) copies[i] += known[i].kind == CopyState::Kind::kKept ? 1 : 0;
+      for (std::size_t i = 0; i < kPartitions; ++i) copies[i] += known[i].kind == ReplicaState::Kind::kKept ? 1 : 0;
     }
     return copies;
   }
   // Each partition is on two nodes, and nothing else is on any disk.
   void ExpectShares() {
     const auto is_shared = [&] {
-      const std::vector<int> copies = Copies();
+      const std::vector<int> copies = ReplicaCounts();
       std::size_t folders = 0;
       for (const auto& node : nodes_) folders += node->folders();
       return copies == std::vector<int>(kPartitions, 2) && folders == 2 * kPartitions;
     };
-    EXPECT_TRUE(testing::Eventually(is_shared)) << ::testing::PrintToString(Copies());
+    EXPECT_TRUE(testing::Eventually(is_shared)) << ::testing::PrintToString(ReplicaCounts());
   }
   // Over all partitions, whoever has their copies.
   void ExpectEvents(std::uint64_t count) {
@@ -258,7 +258,7 @@ TEST_F(MovableReplicaTest, CopiesMoveWithTheInstancesAndNothingIsLostOrDoneTwice
 TEST_F(MovableReplicaTest, NothingIsRemovedBeforeTheGroupHasSettled) {
   EndAll();
   nodes_.push_back(std::make_shared<Node>(*bus_, absl::Hours(1)));  // decides everything at first
-  EXPECT_TRUE(testing::Eventually([&] { return Copies() == std::vector<int>(kPartitions, 1); }));
+  EXPECT_TRUE(testing::Eventually([&] { return ReplicaCounts() == std::vector<int>(kPartitions, 1); }));
   nodes_.push_back(std::make_shared<Node>(*bus_));
   nodes_.push_back(std::make_shared<Node>(*bus_));
   nodes_.push_back(std::make_shared<Node>(*bus_));
@@ -266,7 +266,7 @@ TEST_F(MovableReplicaTest, NothingIsRemovedBeforeTheGroupHasSettled) {
   const auto is_free = [&] {
     const std::vector<PartitionState> known = nodes_[0]->instance().Partitions();
     return std::any_of(known.begin(), known.end(),
-                       [](const PartitionState& one) { return one.kind == CopyState::Kind::kUnneeded; });
+                       [](const PartitionState& one) { return one.kind == ReplicaState::Kind::kUnneeded; });
   };
   EXPECT_TRUE(testing::Eventually(is_free));
   EXPECT_EQ(nodes_[0]->folders(), kPartitions);
@@ -328,7 +328,7 @@ TEST_F(OneMovableReplicaTest, APeersFilesAreKeptUntilEnoughOtherReplicasAreVerif
   MovableReplicaOptions options;
   options.replica.follower.journal = Journal();
   options.folders = folders_.Folders();
-  options.copies_elsewhere = [] { return 0; };
+  options.replicas_elsewhere = [] { return 0; };
   options.elsewhere = store::NewMemoryEventStore();
   options.fetch = [&](const auto& /*is_over*/) {
     copy->SetNeed(MovableReplica::Need::kNone);
@@ -348,7 +348,7 @@ TEST_F(OneMovableReplicaTest, TheLeaderIsNotForgottenWithTheCopy) {
   options.replica.follower.journal = Journal();
   options.folders = folders_.Folders();
   options.move_after = absl::ZeroDuration();
-  options.copies_elsewhere = [] { return 2; };
+  options.replicas_elsewhere = [] { return 2; };
   options.elsewhere = store::NewMemoryEventStore();
   const std::unique_ptr<bus::Producer> producer = *bus_.NewProducer({.name = "journal"});
   MovableReplica copy(options, bus_, *producer, *LeaderWatch::Start(bus_, Journal().topic, 1), store_);

@@ -88,7 +88,7 @@ class PeerLogsTest : public ::testing::Test {
       ++calls_;
       return absl::OkStatus();
     };
-    const std::vector<forwarding::CopyPlace> leaders(kPartitions, {[] { return "peer"; }});
+    const std::vector<forwarding::ReplicaLocation> leaders(kPartitions, {[] { return "peer"; }});
     logs_ = std::make_shared<internal::PeerLogs>(internal::PeerLogs::Options{call, leaders, build, failover_time});
     for (std::uint32_t i = 0; i < kPartitions; ++i) {
       ours_.at(i).Connect({logs_, PartitionId(i), no_replica_.get(), nullptr});

@@ -38,7 +38,7 @@ constexpr std::size_t kPartitions = 12;
 
 // Remembers across restarts which replicas exist, but not their contents.
 struct Disk {
-  CopyFolders Folders() {
+  ReplicaFolders Folders() {
     return {
         .has = [this](PartitionId id) { return has[id.value()].load(); },
         .open =

@@ -257,8 +257,8 @@ class CommandLinks::Link {
     return CheckPeer();
   }
 
-  absl::StatusOr<std::vector<CopyState>> DescribeCopies(const v1::PeerReport& ours, absl::Duration timeout,
-                                                        v1::PeerReport& theirs) {
+  absl::StatusOr<std::vector<ReplicaState>> DescribeCopies(const v1::PeerReport& ours, absl::Duration timeout,
+                                                           v1::PeerReport& theirs) {
     v1::DescribeCopiesRequest request;
     *request.mutable_report() = ours;
     v1::Copies answer;
@@ -269,10 +269,10 @@ class CommandLinks::Link {
       return absl::UnavailableError(absl::StrCat("the address leads to another instance, which announces ", responder));
     }
     theirs = answer.report();
-    std::vector<CopyState> copies;
+    std::vector<ReplicaState> copies;
     for (const v1::Copies::Copy& told : answer.copies()) {
       copies.push_back({told.lag(), told.error().empty() ? absl::OkStatus() : absl::InternalError(told.error()),
-                        static_cast<CopyState::Kind>(told.kind())});
+                        static_cast<ReplicaState::Kind>(told.kind())});
     }
     return copies;
   }
@@ -363,9 +363,10 @@ void CommandLinks::Execute(const std::string& address, runtime::CommandMessage c
   LinkTo(address).Execute(command, std::move(done));
 }
 
-absl::StatusOr<std::vector<CopyState>> CommandLinks::ExchangeReports(const std::string& address,
-                                                                     const v1::PeerReport& ours, absl::Duration timeout,
-                                                                     v1::PeerReport& theirs) {
+absl::StatusOr<std::vector<ReplicaState>> CommandLinks::ExchangeReports(const std::string& address,
+                                                                        const v1::PeerReport& ours,
+                                                                        absl::Duration timeout,
+                                                                        v1::PeerReport& theirs) {
   return LinkTo(address).DescribeCopies(ours, timeout, theirs);
 }
 

@@ -17,7 +17,7 @@
 #include "daybook/base/internal/peer_secret.h"
 #include "daybook/base/internal/rising_clock.h"
 #include "daybook/base/internal/tls.h"
-#include "daybook/forwarding/internal/copy_state.h"
+#include "daybook/forwarding/internal/replica_state.h"
 #include "daybook/runtime/internal/command_transport.h"
 
 namespace daybook::v1 {
@@ -73,15 +73,15 @@ class CommandLinks final : public runtime::CommandTransport {
 
   void Execute(const std::string& address, runtime::CommandMessage command, runtime::OutcomeHandler done) override;
 
-  // For RemoteEventStore: asks the instance at `address` what its copy of a partition holds.
+  // For RemoteEventStore: asks the instance at `address` what its replica of a partition holds.
   absl::Status Read(const std::string& address, const v1::ReadRequest& question, absl::Duration timeout,
                     v1::ReadAnswer& answer);
 
   // Asks the instance at `address` about its replicas. kUnavailable, kDeadlineExceeded: it has not responded.
   absl::Status Describe(const std::string& address, absl::Duration timeout, v1::Copies& response);
   // Like Describe, but exchanges reports, and returns the replicas by the number of their partition.
-  absl::StatusOr<std::vector<CopyState>> ExchangeReports(const std::string& address, const v1::PeerReport& ours,
-                                                         absl::Duration timeout, v1::PeerReport& theirs);
+  absl::StatusOr<std::vector<ReplicaState>> ExchangeReports(const std::string& address, const v1::PeerReport& ours,
+                                                            absl::Duration timeout, v1::PeerReport& theirs);
   // Internal to the framework: starts to fetch stored events. The links must outlive the result.
   std::unique_ptr<PendingFetch> Fetch(const std::string& address, const v1::FetchRequest& request,
                                       absl::Duration timeout);

@@ -18,10 +18,10 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/forwarding/internal/copy_reading.h"
 #include "daybook/forwarding/internal/folder_service.h"
 #include "daybook/forwarding/internal/log_name.h"
 #include "daybook/forwarding/internal/protocol.h"
+#include "daybook/forwarding/internal/replica_reads.h"
 #include "daybook/forwarding/internal/secret_check.h"
 #include "daybook/forwarding/internal/wire.h"
 #include "daybook/grpc/internal/guarded_service.h"
@@ -232,7 +232,7 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
 
  private:
   void Describe(const v1::DescribeCopiesRequest& request, v1::Copies& answer) const {
-    for (const CopyState& copy : served_.options.copies()) {
+    for (const ReplicaState& copy : served_.options.copies()) {
       v1::Copies::Copy& told = *answer.add_copies();
       told.set_lag(copy.lag);
       told.set_error(std::string(copy.health.message()));
@@ -257,7 +257,7 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
     const auto& copy_of = served_.options.copy_of;
     const bool exists = copy_of && request.partition() < served_.partition.parts().size();
     std::shared_ptr<store::EventStore> copy = exists ? copy_of(PartitionId(request.partition())) : nullptr;
-    if (copy == nullptr) return NoCopy(request.partition());
+    if (copy == nullptr) return NoReplica(request.partition());
     return copy;
   }
 
@@ -272,11 +272,11 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
     }
     DAYBOOK_ASSIGN_OR_RETURN(const auto copy, ReplicaFor(question));
     if (question.has_events()) DAYBOOK_RETURN_IF_ERROR(CheckReads());
-    DAYBOOK_RETURN_IF_ERROR(ReadCopy(*copy, question, answer));
+    DAYBOOK_RETURN_IF_ERROR(ReadFromReplica(*copy, question, answer));
     if (question.has_events() && answer.events().empty()) return ConfirmPlacement(question, answer);
     if (!served_.options.relays || !question.has_outcome() || answer.has_outcome()) return absl::OkStatus();
     DAYBOOK_RETURN_IF_ERROR(AwaitReplication(*served_.partition.parts()[question.partition()]));
-    return ReadCopy(*copy, question, answer);
+    return ReadFromReplica(*copy, question, answer);
   }
 
   // A query service with another PlacementOf would take an existing aggregate for a new one. The instances of a cluster

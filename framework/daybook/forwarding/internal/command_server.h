@@ -14,8 +14,8 @@
 #include "daybook/base/internal/tls.h"
 #include "daybook/bus/internal/command_router.h"
 #include "daybook/core/strong.h"
-#include "daybook/forwarding/internal/copy_state.h"
 #include "daybook/forwarding/internal/folder_copy.h"
+#include "daybook/forwarding/internal/replica_state.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/store/event_store.h"
 
@@ -33,14 +33,14 @@ struct CommandServerOptions {
   std::string address = "127.0.0.1:0";  // "host:port"; port 0 takes a free one
   // With it, only instances with a certificate of its client_authority are let in. nullopt: no TLS.
   std::optional<TlsFiles> tls;
-  // What other instances are told of the copies here, by the number of the partition. Called from any thread.
-  std::function<std::vector<CopyState>()> copies = [] { return std::vector<CopyState>(); };
-  // For new instances of this journal, which begin with a copy. Empty: there is none.
+  // Returns the states of the local replicas for other instances, by partition. Called from any thread.
+  std::function<std::vector<ReplicaState>()> copies = [] { return std::vector<ReplicaState>(); };
+  // New instances of this journal may copy this instance's files. If it is empty, none may.
   std::string journal;
   MakeFolder make_folder;
   RisingClock* clock = nullptr;  // as in CommandLinksOptions
-  // The copy of a partition, which instances without one may read (remote_event_store.h). Null: there is none here. It
-  // is needed until the pointer is gone. Called from any thread; empty: there is none of any.
+  // Returns the local replica of a partition for other instances to read (remote_event_store.h), or null. The pointer
+  // keeps it open. Called from any thread. If the function is empty, no replica can be read.
   std::function<std::shared_ptr<store::EventStore>(PartitionId partition)> copy_of;
   // Internal to the framework. Set if the callers are query services: fills in everything but the session. Called from
   // any thread.

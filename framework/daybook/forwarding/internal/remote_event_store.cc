@@ -49,7 +49,7 @@ absl::Status RemoteEventStore::Asked::Read(const v1::ReadRequest& question, v1::
                     "LINK_BROKEN");
 }
 
-absl::Status RemoteEventStore::Asked::NeedsCopy() const {
+absl::Status RemoteEventStore::Asked::NeedsReplica() const {
   return absl::FailedPreconditionError(
       absl::StrCat("this instance has no replica of partition ", partition.value(),
                    ", because --copies lets it keep only some: query an instance without --copies"));
@@ -154,21 +154,21 @@ absl::StatusOr<std::optional<store::OutcomeRow>> RemoteEventStore::FindOutcome(C
   return store::OutcomeRow{id, Timestamp::FromMicros(answer.outcome().decided_at_us()), answer.outcome().value()};
 }
 
-absl::StatusOr<store::Appended> RemoteEventStore::Append(const store::Batch&) { return asked_->NeedsCopy(); }
-absl::Status RemoteEventStore::WriteSnapshots(const std::vector<store::SnapshotRow>&) { return asked_->NeedsCopy(); }
-absl::StatusOr<WriterEpoch> RemoteEventStore::ClaimEpoch() { return asked_->NeedsCopy(); }
+absl::StatusOr<store::Appended> RemoteEventStore::Append(const store::Batch&) { return asked_->NeedsReplica(); }
+absl::Status RemoteEventStore::WriteSnapshots(const std::vector<store::SnapshotRow>&) { return asked_->NeedsReplica(); }
+absl::StatusOr<WriterEpoch> RemoteEventStore::ClaimEpoch() { return asked_->NeedsReplica(); }
 std::unique_ptr<store::EventCursor> RemoteEventStore::ReadAll(Position) {
-  return std::make_unique<Cursor>(asked_->NeedsCopy());
+  return std::make_unique<Cursor>(asked_->NeedsReplica());
 }
 std::unique_ptr<store::Subscription> RemoteEventStore::Subscribe(Position) {
-  return std::make_unique<NoSubscription>(asked_->NeedsCopy());
+  return std::make_unique<NoSubscription>(asked_->NeedsReplica());
 }
 absl::StatusOr<std::vector<store::DeadlineRow>> RemoteEventStore::DueDeadlines(Timestamp, std::size_t) {
-  return asked_->NeedsCopy();
+  return asked_->NeedsReplica();
 }
 absl::StatusOr<std::optional<std::string>> RemoteEventStore::FindInputPosition(std::string_view) {
-  return asked_->NeedsCopy();
+  return asked_->NeedsReplica();
 }
-absl::Status RemoteEventStore::CheckTags() const { return asked_->NeedsCopy(); }
+absl::Status RemoteEventStore::CheckTags() const { return asked_->NeedsReplica(); }
 
 }  // namespace daybook::forwarding

@@ -17,26 +17,25 @@
 
 namespace daybook::forwarding {
 
-// Where the copy of a partition is that can be read.
-struct CopyPlace {
+// The instance from which a partition can be read.
+struct ReplicaLocation {
   std::function<std::string()> address;       // "" = nobody knows
-  std::function<void()> is_wrong = nullptr;   // is called when the instance there does not answer, or has no copy
+  std::function<void()> is_wrong = nullptr;   // is called if that instance does not respond, or has no replica
   absl::Status if_silent = absl::OkStatus();  // the error in that case; OK = LINK_BROKEN
 };
 
-// A partition as another instance has it, for an instance without a copy: single streams and outcomes. What concerns
-// the whole log, and writing, is refused.
+// Reads single streams and outcomes from another instance's replica. It refuses writes, and reads of the whole log.
 //
-//   RemoteEventStore copy(links, PartitionId(3), {.address = [] { return "10.0.0.2:7000"; }});
-//   DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, copy.Head(stream));
+//   RemoteEventStore remote(links, PartitionId(3), {.address = [] { return "10.0.0.2:7000"; }});
+//   DAYBOOK_ASSIGN_OR_RETURN(const store::StreamHead head, remote.Head(stream));
 //
 // Thread safety: as EventStore. Each call waits for an answer, for a second at most. Errors, besides the store's:
-//   kUnavailable, LINK_BROKEN         no instance with a copy answers
+//   kUnavailable, LINK_BROKEN         no instance with a replica responds
 //   kUnavailable, PLACEMENT_DIFFERS   that instance assigns the stream to another partition
-//   kFailedPrecondition               the question needs a copy here
+//   kFailedPrecondition               the call needs a local replica
 class RemoteEventStore final : public store::EventStore {
  public:
-  RemoteEventStore(std::shared_ptr<CommandLinks> links, PartitionId partition, CopyPlace place)
+  RemoteEventStore(std::shared_ptr<CommandLinks> links, PartitionId partition, ReplicaLocation place)
       : asked_(std::make_shared<const Asked>(Asked{std::move(links), partition, std::move(place)})) {}
 
   std::unique_ptr<store::EventCursor> ReadStream(const StreamId& stream, Revision from,
@@ -62,11 +61,11 @@ class RemoteEventStore final : public store::EventStore {
   // Cursors have it, too.
   struct Asked {
     absl::Status Read(const v1::ReadRequest& question, v1::ReadAnswer& answer) const;
-    absl::Status NeedsCopy() const;
+    absl::Status NeedsReplica() const;
 
     std::shared_ptr<CommandLinks> links;
     PartitionId partition;
-    CopyPlace place;
+    ReplicaLocation place;
   };
 
   const std::shared_ptr<const Asked> asked_;

@@ -27,7 +27,7 @@ TEST(CommandLinksTest, AnInstanceTellsOfItsCopiesWhileItRuns) {
   ASSERT_TRUE(partition.ok()) << partition.status();
   const bus::CommandRouter router;
   const std::string address = testing::ReserveAddress();
-  const auto copies = [] { return std::vector<CopyState>{{7, absl::OkStatus()}, {0, absl::DataLossError("gone")}}; };
+  const auto copies = [] { return std::vector<ReplicaState>{{7, absl::OkStatus()}, {0, absl::DataLossError("gone")}}; };
   const auto start = [&] {
     auto started = CommandServer::Start({.address = address, .copies = copies}, router, **partition);
     EXPECT_TRUE(started.ok()) << started.status();
@@ -55,7 +55,7 @@ TEST(CommandLinksTest, LinksIgnoreTheProxyVariables) {
   const auto partition = runtime::Partition::Start({}, *store);
   ASSERT_TRUE(partition.ok()) << partition.status();
   const bus::CommandRouter router;
-  const auto copies = [] { return std::vector<CopyState>(); };
+  const auto copies = [] { return std::vector<ReplicaState>(); };
   const auto server = CommandServer::Start({.address = "127.0.0.1:0", .copies = copies}, router, **partition);
   ASSERT_TRUE(server.ok()) << server.status();
   const std::string address = absl::StrCat("127.0.0.1:", (*server)->port());

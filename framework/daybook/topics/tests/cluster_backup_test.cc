@@ -77,9 +77,9 @@ class ClusterBackupTest : public ::testing::Test {
     ExecuteOnAll("a", runtime::Deposit(1));
     fs::remove_all(Path("lagging/events/0-of-4"));
     CopyDirectory("a/events/0-of-4", "lagging/events/0-of-4");
-    const CopyFoldersOptions replicas = {Path("lagging"), kPartitions, kRetention};
+    const ReplicaFoldersOptions replicas = {Path("lagging"), kPartitions, kRetention};
     for (std::uint32_t i = 0; i < kPartitions; ++i) {
-      store::EventStore& log = host_.Keep(OpenCopy(replicas, PartitionId(i)).value());
+      store::EventStore& log = host_.Keep(OpenReplicaStore(replicas, PartitionId(i)).value());
       host_.AddStore(replicas.data_dir, {absl::StrCat("events/", i, "-of-4"), &log});
     }
     internal::ServeBackupCatchUp({kJournal, replicas, [this] { return bus_; }, [](absl::Duration) {}}, host_);
@@ -160,7 +160,7 @@ TEST_F(ClusterBackupTest, EveryUseOfPossiblyInconsistentDataNeedsConsent) {
     needs_consent(tool::RestoreCommand(), {Path(name), Path("from-" + name)});
   }
   using internal::UncutReplicas;
-  const CopyFoldersOptions restored = {Path("from-folder"), kPartitions, kRetention};
+  const ReplicaFoldersOptions restored = {Path("from-folder"), kPartitions, kRetention};
   EXPECT_THAT(internal::ImportSource::Open(restored.data_dir, UncutReplicas::kRefuse).status().ToString(),
               HasSubstr("--accept_inconsistent"));
   EXPECT_EQ(internal::ImportSource::Open(restored.data_dir, UncutReplicas::kAccept).status(), absl::OkStatus());

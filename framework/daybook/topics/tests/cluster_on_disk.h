@@ -26,11 +26,11 @@
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/topics/internal/cluster/cluster_import.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
-#include "daybook/topics/internal/cluster/copy_folders.h"
 #include "daybook/topics/internal/cluster/damaged_replicas.h"
 #include "daybook/topics/internal/cluster/expired_replica.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
 #include "daybook/topics/internal/cluster/leave_cluster.h"
+#include "daybook/topics/internal/cluster/replica_folders.h"
 #include "daybook/topics/internal/cluster/store_folders.h"
 
 // Instances with data directories, on a bus in memory.
@@ -122,7 +122,7 @@ struct StartOptions {
   std::size_t copies = 0;
   int replication = 1;
   absl::Duration retention = absl::InfiniteDuration();
-  std::function<void(cluster::CopyFolders&)> adjust_folders = [](cluster::CopyFolders&) {};
+  std::function<void(cluster::ReplicaFolders&)> adjust_folders = [](cluster::ReplicaFolders&) {};
   absl::Duration move_after = absl::Minutes(5);
   bool needs_init = false;
 };
@@ -155,7 +155,7 @@ class ClusterRecoveryTest : public ::testing::Test {
     options.journal_check_interval = absl::Milliseconds(20);
     options.copies = start.copies;
     options.replication = start.replication;
-    options.folders = CopyFoldersOf({Path(name), plan.partitions, kRetention});
+    options.folders = ReplicaFoldersOf({Path(name), plan.partitions, kRetention});
     start.adjust_folders(options.folders);
     options.copies_move_after = start.move_after;
     DAYBOOK_RETURN_IF_ERROR(internal::AdoptReplacements({Path(name), plan.partitions, kRetention}, options));

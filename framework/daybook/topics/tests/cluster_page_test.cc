@@ -15,7 +15,7 @@
 namespace daybook::topics {
 namespace {
 
-using forwarding::CopyState;
+using forwarding::ReplicaState;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
@@ -65,8 +65,8 @@ TEST(ClusterReportTest, ALeaderThatDoesNotAnswerIsNoLeader) {
 
 TEST(ClusterReportTest, ALostPartitionIsNamedAlthoughItsLeadersAddressResponds) {
   ClusterView view = Healthy();
-  view.partitions[1].kind = CopyState::Kind::kNone;
-  view.others[kOther] = std::vector(2, CopyState{0, {}, CopyState::Kind::kNone});
+  view.partitions[1].kind = ReplicaState::Kind::kNone;
+  view.others[kOther] = std::vector(2, ReplicaState{0, {}, ReplicaState::Kind::kNone});
   const ClusterReport report = ReportOn(view);
   EXPECT_FALSE(report.is_well || report.partitions[1].has_leader);
   EXPECT_THAT(report.summary, HasSubstr("Partition 1 has no sound replica"));
@@ -103,7 +103,7 @@ TEST(ClusterReportTest, AFormerLeaderThatRespondsDoesNotHideStalledWork) {
 
 TEST(ClusterReportTest, TroubleOfAnotherInstanceIsSaid) {
   ClusterView view = Healthy();
-  view.others[kOther] = OtherCopies({CopyState{}, CopyState{.lag = 1000000, .health = {}}});
+  view.others[kOther] = PeerReplicas({ReplicaState{}, ReplicaState{.lag = 1000000, .health = {}}});
   EXPECT_THAT(ReportOn(view).summary, StartsWith("The instance at b:7000 is behind"));
   view.others[kOther]->front().health = absl::DataLossError("records are missing");
   EXPECT_THAT(ReportOn(view).summary,
@@ -140,16 +140,16 @@ TEST(ClusterReportTest, TroubleWithTheJournalComesBeforeItsEffects) {
 
 TEST(ClusterReportTest, CopiesAreCountedWhereverTheyAre) {
   ClusterView view = Healthy();
-  using Kind = CopyState::Kind;
+  using Kind = ReplicaState::Kind;
   view.partitions[1].kind = Kind::kNone;
-  view.others = {{kOther, OtherCopies({CopyState{.kind = Kind::kNone}, CopyState{}})},
-                 {"c:7000", OtherCopies({CopyState{.kind = Kind::kUnneeded}, CopyState{}})},
+  view.others = {{kOther, PeerReplicas({ReplicaState{.kind = Kind::kNone}, ReplicaState{}})},
+                 {"c:7000", PeerReplicas({ReplicaState{.kind = Kind::kUnneeded}, ReplicaState{}})},
                  {"d:7000", absl::UnavailableError("refused")}};
   ClusterReport report = ReportOn(view);
   EXPECT_TRUE(report.is_well);
   EXPECT_EQ(report.partitions[0].copies, 2u);
   EXPECT_EQ(report.partitions[1].copies, 2u);
-  view.wanted_copies = 3;
+  view.wanted_replicas = 3;
   EXPECT_THAT(ReportOn(view).summary, HasSubstr("fewer than 3 replicas"));
   EXPECT_EQ(report.partitions[1].state, "A local replica is being created.");
   view.partitions[1].copy.next = bus::Offset();
@@ -174,7 +174,7 @@ class ClusterPageTest : public ::testing::Test {
 
 TEST_F(ClusterPageTest, ProgramsGetJson) {
   view_.partitions[1].copy.void_records[0] = 2;
-  view_.others = {{kOther, OtherCopies({CopyState{}, CopyState{.lag = 7, .health = {}}})},
+  view_.others = {{kOther, PeerReplicas({ReplicaState{}, ReplicaState{.lag = 7, .health = {}}})},
                   {"c:7000", absl::UnavailableError("refused")}};
   EXPECT_THAT(Ask("*/*"),
               AllOf(StartsWith("application/json\n{\"address\":\"a:7000\",\"well\":true,"),

@@ -18,11 +18,11 @@ TEST(ClusterProbesTest, AnInstanceRestartsOnlyIfThatCanHelp) {
   EXPECT_FALSE(restarts("JOURNAL_LOST"));
   EXPECT_TRUE(restarts("LEFT_GROUP"));
   EXPECT_TRUE(restarts("REPLICA_EXPIRED"));
-  std::vector<forwarding::CopyState> expired(1);
+  std::vector<forwarding::ReplicaState> expired(1);
   expired.front().health = view.health;
   view.others.emplace("b:7000", expired);
   EXPECT_FALSE(restarts("REPLICA_EXPIRED"));
-  view.others.emplace("c:7000", std::vector<forwarding::CopyState>(1));
+  view.others.emplace("c:7000", std::vector<forwarding::ReplicaState>(1));
   EXPECT_TRUE(restarts("REPLICA_EXPIRED"));
 }
 

@@ -83,7 +83,8 @@ TEST_F(ClusterRecoveryTest, DirectoriesWithOtherEventsAreRefusedBeforeTheyWrite)
   Alone("single", 1).OpenAccounts();
   Join("ran-alone").OpenAccounts();
   for (std::uint32_t i = 0; i < kPartitions; ++i) {  // as a start of release 0.2.0 without --cluster does
-    ASSERT_TRUE(OpenCopy({Path("ran-alone"), kPartitions, kRetention}, PartitionId(i)).value()->ClaimEpoch().ok());
+    ASSERT_TRUE(
+        OpenReplicaStore({Path("ran-alone"), kPartitions, kRetention}, PartitionId(i)).value()->ClaimEpoch().ok());
   }
   const Node healthy = Join("healthy");
   healthy.DepositToAll();

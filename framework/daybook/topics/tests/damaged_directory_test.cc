@@ -19,7 +19,7 @@
 #include "daybook/testing/temporary_directory.h"
 #include "daybook/tool/verify_command.h"
 #include "daybook/topics/internal/cluster/cluster_import.h"
-#include "daybook/topics/internal/cluster/copy_folders.h"
+#include "daybook/topics/internal/cluster/replica_folders.h"
 
 namespace daybook::topics::damaged_directory_test {
 namespace {
@@ -114,7 +114,8 @@ std::string Import(const fs::path& data) {
   settings.data_dir = data.parent_path() / "imported";
   const auto bus = bus::NewMemoryBus();
   if (!ImportIntoCluster({data, "journal", kPartitions, 1}, MakeApp(), settings, *bus).ok()) return "refuses";
-  const auto log = OpenCopy({settings.data_dir, kPartitions, settings.outcome_retention}, PartitionId(0)).value();
+  const auto log =
+      OpenReplicaStore({settings.data_dir, kPartitions, settings.outcome_retention}, PartitionId(0)).value();
   return absl::StrCat("forks ", store::internal::ReadTimelines(*log).value().current() >> 32U);
 }
 

@@ -130,7 +130,7 @@ class MovedFilesTest : public JournalRetentionTest {
   static void AwaitReplicas(const Node& node) {
     ASSERT_TRUE(testing::Eventually([&] {
       return std::ranges::all_of(node.instance->Partitions(),
-                                 [](const auto& one) { return one.kind == forwarding::CopyState::Kind::kKept; });
+                                 [](const auto& one) { return one.kind == forwarding::ReplicaState::Kind::kKept; });
     })) << node.instance->move_error();
   }
   static void AwaitMoveError(const Node& node, const std::string& text) {
@@ -191,7 +191,7 @@ TEST_F(MovedFilesTest, ACopyWaitsForRoomAndLeftoversAreDeletedInTheEnd) {
     fs::create_directories(Path(name));
   std::atomic<std::uint64_t> free_bytes = (256 << 20) + 100;  // the reserve, and too little for a replica
   std::atomic<bool> refuses = true;
-  partial_.adjust_folders = [&](cluster::CopyFolders& folders) {
+  partial_.adjust_folders = [&](cluster::ReplicaFolders& folders) {
     folders.free_bytes = [&] { return free_bytes.load(); };
     folders.remove_leftovers = [&, remove = folders.remove_leftovers](PartitionId id) {
       return refuses ? absl::UnavailableError("refused") : remove(id);
@@ -210,7 +210,7 @@ TEST_F(MovedFilesTest, ACopyWaitsForRoomAndLeftoversAreDeletedInTheEnd) {
 }
 
 TEST_F(MovedFilesTest, TheJournalIsReplayedIfCopiesKeepFailing) {
-  partial_.adjust_folders = [](cluster::CopyFolders& folders) {
+  partial_.adjust_folders = [](cluster::ReplicaFolders& folders) {
     folders.offer = [](store::EventStore&) { return absl::UnavailableError("unreadable"); };
   };
   const Node peer = Join("a", partial_);

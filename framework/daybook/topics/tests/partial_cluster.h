@@ -15,8 +15,8 @@
 #include "daybook/tool/erasures_command.h"
 #include "daybook/topics/internal/cluster/backup_catch_up.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
-#include "daybook/topics/internal/cluster/copy_folders.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
+#include "daybook/topics/internal/cluster/replica_folders.h"
 
 namespace daybook::topics {
 
@@ -62,7 +62,7 @@ class MemoryCluster final : public app::Extension {
     instance.session_timeout = absl::Seconds(2);
     instance.copies = copies_;
     instance.copies_move_after = absl::ZeroDuration();
-    instance.folders = CopyFoldersOf(replicas_);
+    instance.folders = ReplicaFoldersOf(replicas_);
     const auto log = std::make_shared<internal::ClusterLog>(*bus_, instance, kPartialPartitions);
     log_ = log.get();
     options.shared_log = log;
@@ -77,7 +77,7 @@ class MemoryCluster final : public app::Extension {
  private:
   const std::shared_ptr<bus::Bus> bus_;
   const std::size_t copies_;
-  CopyFoldersOptions replicas_;
+  ReplicaFoldersOptions replicas_;
   internal::ClusterLog* log_ = nullptr;
 };
 

@@ -65,7 +65,7 @@ class Joiner final : public app::Extension {
         writes_address_(writes_address) {}
 
   absl::Status Configure(app::EngineOptions& options, app::Host& /*host*/) override {
-    instance_.folders = CopyFoldersOf({options.data_dir, kPartialPartitions, options.outcome_retention});
+    instance_.folders = ReplicaFoldersOf({options.data_dir, kPartialPartitions, options.outcome_retention});
     instance_.folders.open = [&can_add = can_add_replicas_, folders = instance_.folders](PartitionId partition) {
       return can_add || folders.has(partition) ? folders.open(partition) : absl::UnavailableError("there is no room");
     };

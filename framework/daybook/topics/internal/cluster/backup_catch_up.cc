@@ -144,7 +144,7 @@ class BackupCatchUp {
 
 }  // namespace
 
-BackupSource BackupSourceOf(const cluster::Instance& instance, std::string journal, CopyFoldersOptions replicas,
+BackupSource BackupSourceOf(const cluster::Instance& instance, std::string journal, ReplicaFoldersOptions replicas,
                             bus::KafkaOptions kafka) {
   // These may be why the replicas lag, and the copy has to be faster.
   for (const char* const name : {"queued.min.messages", "max.partition.fetch.bytes", "fetch.message.max.bytes",

@@ -15,14 +15,14 @@
 #include "daybook/kafka/internal/kafka_bus.h"
 #include "daybook/topics/internal/cluster/checkpoint_advance.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
-#include "daybook/topics/internal/cluster/copy_folders.h"
+#include "daybook/topics/internal/cluster/replica_folders.h"
 
 // An instance's replicas lag by different amounts, so a checkpoint of them can hold an effect without its cause.
 // `daybook backup` therefore has the journal applied to the checkpoint, up to one instant.
 namespace daybook::topics::internal {
 
 // The instance outlives the result.
-BackupSource BackupSourceOf(const cluster::Instance& instance, std::string journal, CopyFoldersOptions replicas,
+BackupSource BackupSourceOf(const cluster::Instance& instance, std::string journal, ReplicaFoldersOptions replicas,
                             bus::KafkaOptions kafka);
 
 // Serves POST /checkpoints/{name}/catch_up until the host stops. With `peers`, it also gets the partitions that the

@@ -28,13 +28,14 @@ constexpr absl::Duration kLeaseRenewal = absl::Seconds(1);
 constexpr absl::Duration kPeerCheckpointMax = absl::Minutes(20);
 constexpr absl::Duration kPeerPieceMax = absl::Seconds(50);
 
-using HeldCopies = absl::StatusOr<std::vector<forwarding::CopyState>>;  // of one instance, by partition
+using HeldReplicas = absl::StatusOr<std::vector<forwarding::ReplicaState>>;  // of one instance, by partition
 
 // Returns whether this holder's replica has failed, while a peer has a sound one.
-bool HasBetterHolder(const HeldCopies& holder, std::uint32_t partition,
-                     const std::map<std::string, HeldCopies>& peers) {
-  const auto holds = [partition](const HeldCopies& copies) {
-    return copies.ok() && partition < copies->size() && (*copies)[partition].kind != forwarding::CopyState::Kind::kNone;
+bool HasBetterHolder(const HeldReplicas& holder, std::uint32_t partition,
+                     const std::map<std::string, HeldReplicas>& peers) {
+  const auto holds = [partition](const HeldReplicas& copies) {
+    return copies.ok() && partition < copies->size() &&
+           (*copies)[partition].kind != forwarding::ReplicaState::Kind::kNone;
   };
   if (!holder.ok() || partition >= holder->size() || (*holder)[partition].health.ok()) return false;
   return std::ranges::any_of(
@@ -96,8 +97,8 @@ absl::StatusOr<std::string> BorrowedReplicas::Register(const std::string& checkp
 absl::StatusOr<bool> BorrowedReplicas::Borrow(const std::string& checkpoint) {
   std::set<std::uint32_t> missing;
   const auto stored = store::internal::StoredLogs::Open(checkpoint);
-  const HeldCopies own = peers_.instance()->Copies();
-  std::map<std::string, HeldCopies> others = peers_.instance()->OtherCopies();
+  const HeldReplicas own = peers_.instance()->ReplicaStates();
+  std::map<std::string, HeldReplicas> others = peers_.instance()->PeerReplicas();
   for (std::uint32_t i = 0; i < stored.logs.size(); ++i) {
     if (absl::IsNotFound(stored.logs[i].status) || HasBetterHolder(own, i, others)) missing.insert(i);
   }

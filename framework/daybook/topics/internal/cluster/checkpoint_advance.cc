@@ -16,7 +16,7 @@ namespace {
 constexpr absl::Duration kBackupReadSlice = absl::Milliseconds(100);
 
 // Returns the first offset that each replica lacks.
-absl::StatusOr<std::map<PartitionId, bus::Offset>> NextOffsetsIn(const CopyFoldersOptions& directory) {
+absl::StatusOr<std::map<PartitionId, bus::Offset>> NextOffsetsIn(const ReplicaFoldersOptions& directory) {
   const auto stored = store::internal::StoredLogs::Open(directory.data_dir);
   if (stored.logs.size() != directory.partitions) return absl::NotFoundError("the checkpoint was removed");
   std::map<PartitionId, bus::Offset> offsets;
@@ -34,7 +34,7 @@ absl::StatusOr<std::map<PartitionId, bus::Offset>> NextOffsetsIn(const CopyFolde
 
 absl::Status AdvanceReplica(const BackupSource& copy, PartitionId partition, bus::Offset end, bus::Bus& bus,
                             const std::stop_token& stop) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto replica, OpenCopy(copy.replicas, partition));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto replica, OpenReplicaStore(copy.replicas, partition));
   cluster::FollowerOptions options;
   options.journal = {copy.journal, bus::BusPartition(static_cast<std::int32_t>(partition.value()))};
   options.broker_timeout = kBackupBrokerTimeout;

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "daybook/bus/internal/bus.h"
-#include "daybook/topics/internal/cluster/copy_folders.h"
+#include "daybook/topics/internal/cluster/replica_folders.h"
 
 namespace daybook::topics::internal {
 
@@ -18,7 +18,7 @@ inline constexpr absl::Duration kBackupBrokerTimeout = absl::Seconds(10);
 
 struct BackupSource {
   std::string journal;
-  CopyFoldersOptions replicas;
+  ReplicaFoldersOptions replicas;
   // Called for each backup. An error leaves the checkpoint as it is.
   std::function<absl::StatusOr<std::shared_ptr<bus::Bus>>()> connect;
   std::function<void(absl::Duration)> request_pause;

@@ -13,21 +13,21 @@
 #include "daybook/cluster/internal/journal_import.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
-#include "daybook/topics/internal/cluster/copy_folders.h"
 #include "daybook/topics/internal/cluster/import_source.h"
 #include "daybook/topics/internal/cluster/journal_start.h"
+#include "daybook/topics/internal/cluster/replica_folders.h"
 #include "daybook/topics/internal/publish/recorded_roles.h"
 
 namespace daybook::topics {
 namespace {
 
-absl::StatusOr<std::vector<std::unique_ptr<store::EventStore>>> OpenCopies(const app::Settings& settings,
-                                                                           std::size_t partitions) {
-  const CopyFoldersOptions options = {settings.data_dir, partitions, settings.outcome_retention,
-                                      settings.stream_directory_bytes_max};
+absl::StatusOr<std::vector<std::unique_ptr<store::EventStore>>> OpenReplicaStores(const app::Settings& settings,
+                                                                                  std::size_t partitions) {
+  const ReplicaFoldersOptions options = {settings.data_dir, partitions, settings.outcome_retention,
+                                         settings.stream_directory_bytes_max};
   std::vector<std::unique_ptr<store::EventStore>> copies;
   for (std::uint32_t i = 0; i < partitions; ++i) {
-    DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<store::EventStore> copy, OpenCopy(options, PartitionId(i)));
+    DAYBOOK_ASSIGN_OR_RETURN(std::unique_ptr<store::EventStore> copy, OpenReplicaStore(options, PartitionId(i)));
     copies.push_back(std::move(copy));
   }
   return copies;
@@ -64,16 +64,16 @@ absl::Status ImportIntoCluster(const ClusterImport& import, const App& app, cons
   DAYBOOK_ASSIGN_OR_RETURN(cluster::ImportOptions options, logs.Prepare(app, settings, plan.partitions));
   options.journal = import.journal;
   std::vector<std::unique_ptr<store::EventStore>> opened;
-  const auto open_copies = [&]() -> absl::StatusOr<std::vector<store::EventStore*>> {
+  const auto open_replicas = [&]() -> absl::StatusOr<std::vector<store::EventStore*>> {
     DAYBOOK_RETURN_IF_ERROR(internal::CreateJournal(request, plan, bus));
-    DAYBOOK_ASSIGN_OR_RETURN(opened, OpenCopies(settings, plan.partitions));
+    DAYBOOK_ASSIGN_OR_RETURN(opened, OpenReplicaStores(settings, plan.partitions));
     DAYBOOK_RETURN_IF_ERROR(logs.PassOnRequirements(*opened.front()));
     std::vector<store::EventStore*> copies;
     for (const auto& copy : opened) copies.push_back(copy.get());
     return copies;
   };
   DAYBOOK_ASSIGN_OR_RETURN(const cluster::ImportReport done,
-                           cluster::ImportLogs(options, bus, from, plan.partitions, open_copies));
+                           cluster::ImportLogs(options, bus, from, plan.partitions, open_replicas));
   DAYBOOK_RETURN_IF_ERROR(internal::InheritPublisherRole(import.from, settings.data_dir));
   const std::filesystem::path mark = std::filesystem::path(settings.data_dir) / store::internal::kImportingFolder;
   std::filesystem::remove(mark, error);

@@ -74,7 +74,7 @@ class ClusterLog final : public app::SharedLog,
   std::string address() const override { return instance_->address(); }
   std::set<std::string> Peers() const override {
     std::set<std::string> addresses;
-    for (const auto& [address, copies] : instance_->OtherCopies()) addresses.insert(address);
+    for (const auto& [address, copies] : instance_->PeerReplicas()) addresses.insert(address);
     return addresses;
   }
   std::vector<std::string> Leaders() const override {

@@ -25,10 +25,10 @@ namespace json = boost::json;
 namespace {
 
 using cluster::PartitionState;
-using forwarding::CopyState;
+using forwarding::ReplicaState;
 
-// What another instance says of its copy of a partition; nullptr if it says nothing.
-const CopyState* Find(const OtherCopies& copies, PartitionId partition) {
+// Returns the state of another instance's replica, or null if it reports none.
+const ReplicaState* Find(const PeerReplicas& copies, PartitionId partition) {
   return copies.ok() && partition.value() < copies->size() ? &(*copies)[partition.value()] : nullptr;
 }
 
@@ -38,24 +38,24 @@ json::value JsonOf(const absl::Status& health) {
   return health.ok() ? nullptr : json::value(std::string(health.message()));
 }
 
-const char* NameOf(CopyState::Kind kind) {
+const char* NameOf(ReplicaState::Kind kind) {
   switch (kind) {
-    case CopyState::Kind::kKept:
+    case ReplicaState::Kind::kKept:
       return "kept";
-    case CopyState::Kind::kUnneeded:
+    case ReplicaState::Kind::kUnneeded:
       return "unneeded";
-    case CopyState::Kind::kNone:
+    case ReplicaState::Kind::kNone:
       break;
   }
   return "none";
 }
 
-// The other instances' copies of a partition, by address.
-json::object JsonOf(const std::map<std::string, OtherCopies>& others, PartitionId partition) {
+// The other instances' replicas of a partition, by address.
+json::object JsonOf(const std::map<std::string, PeerReplicas>& others, PartitionId partition) {
   json::object copies;
   for (const auto& [address, said] : others) {
     copies[address] = nullptr;
-    if (const CopyState* const copy = Find(said, partition)) {
+    if (const ReplicaState* const copy = Find(said, partition)) {
       copies[address] = json::object{{"lag", copy->lag}, {"error", JsonOf(copy->health)}, {"copy", NameOf(copy->kind)}};
     }
   }
@@ -190,7 +190,7 @@ void ExposeCluster(ClusterLook look, std::size_t partitions, observe::Metrics& m
       CountMissingReplicas);
   add("cluster_stalled_partitions", "Partitions whose leader cannot do all its work", {}, CountStalledPartitions);
   sum("cluster_copies_here", "Partitions with a replica on this instance",
-      [](const PartitionState& known, const Partition&) { return known.kind == CopyState::Kind::kNone ? 0 : 1; });
+      [](const PartitionState& known, const Partition&) { return known.kind == ReplicaState::Kind::kNone ? 0 : 1; });
   sum("cluster_void_records", "Void journal records ignored since the start",
       [](const PartitionState&, const Partition& partition) { return partition.void_records; });
   for (std::size_t i = 0; i < partitions; ++i) {

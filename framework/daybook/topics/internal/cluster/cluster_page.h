@@ -14,7 +14,7 @@ namespace daybook::topics {
 using ClusterLook = std::function<ClusterView()>;
 
 // The page /cluster of the admin address: whether all is well, which instance decides each partition, and how far the
-// copy here is. Browsers get the console, everybody else JSON.
+// replica here is. Browsers get the console, everybody else JSON.
 //
 // Thread safety: free functions.
 void AddClusterPage(ClusterLook look, http::Router& pages);

@@ -12,10 +12,10 @@ namespace daybook::topics {
 namespace {
 
 using cluster::PartitionState;
-using forwarding::CopyState;
+using forwarding::ReplicaState;
 using Partition = ClusterReport::Partition;
 
-// Under load, a copy is always a few records behind. With so many, readers notice.
+// Under load, a replica is always a few records behind. With so many, readers notice.
 constexpr std::uint64_t kLagMax = 1000;
 
 bool HasLeader(const PartitionState& known, const ClusterView& view) {
@@ -28,11 +28,13 @@ bool HasLeader(const PartitionState& known, const ClusterView& view) {
   if (!leader->second.ok()) return false;
   // An instance with an empty disk can respond at the leader's address.
   const std::size_t number = known.partition.value();
-  return number >= leader->second->size() || (*leader->second)[number].kind != CopyState::Kind::kNone;
+  return number >= leader->second->size() || (*leader->second)[number].kind != ReplicaState::Kind::kNone;
 }
 
-std::size_t CopiesOf(const PartitionState& known, const ClusterView& view) {
-  const auto counts = [](const CopyState& copy) { return copy.health.ok() && copy.kind != CopyState::Kind::kNone; };
+std::size_t CountSoundReplicas(const PartitionState& known, const ClusterView& view) {
+  const auto counts = [](const ReplicaState& copy) {
+    return copy.health.ok() && copy.kind != ReplicaState::Kind::kNone;
+  };
   std::size_t copies = known.damage.ok() && counts({0, known.health, known.kind}) ? 1 : 0;
   for (const auto& [address, all] : view.others) {
     if (all.ok() && known.partition.value() < all->size() && counts((*all)[known.partition.value()])) ++copies;
@@ -50,10 +52,10 @@ std::string StateOf(const PartitionState& known, const Partition& partition, con
   if (!partition.has_leader) return "Its leader does not respond.";
   if (stalled.waiting.contains(known.partition) || stalled.without_progress.contains(known.partition))
     return "Its leader cannot do all its work.";
-  if (known.kind == CopyState::Kind::kNone) {
+  if (known.kind == ReplicaState::Kind::kNone) {
     return known.copy.next == bus::Offset() ? "There is no local replica." : "A local replica is being created.";
   }
-  if (known.kind == CopyState::Kind::kUnneeded) return "The local replica will be removed.";
+  if (known.kind == ReplicaState::Kind::kUnneeded) return "The local replica will be removed.";
   if (partition.lag > kLagMax) return "The local replica is catching up.";
   return known.is_leader ? "This instance is its leader." : "The local replica is up to date.";
 }
@@ -63,7 +65,7 @@ Partition Describe(const PartitionState& known, const ClusterView& view) {
   partition.lag = known.copy.lag();
   for (const std::uint64_t count : known.copy.void_records) partition.void_records += count;
   partition.has_leader = HasLeader(known, view);
-  partition.copies = CopiesOf(known, view);
+  partition.copies = CountSoundReplicas(known, view);
   partition.state = StateOf(known, partition, view.stalled);
   return partition;
 }
@@ -81,7 +83,8 @@ std::string DescribeDamage(const PartitionState& known, const ClusterView& view)
                                            " is damaged here: ", WithoutAdvice(known.damage), ". Check the disk. ");
   if (!view.move_error.ok())
     return absl::StrCat(finding, "There is no replacement yet for ", WithoutAdvice(view.move_error), ".");
-  return absl::StrCat(finding, "It is being replaced", view.wanted_copies == 0 ? ", which ends with a restart." : ".");
+  return absl::StrCat(finding, "It is being replaced",
+                      view.wanted_replicas == 0 ? ", which ends with a restart." : ".");
 }
 
 // What is wrong with this instance itself, and what to do. "" if nothing is.
@@ -132,7 +135,7 @@ std::string FindTroubleHere(const ClusterView& view) {
 std::string FindTroubleElsewhere(const ClusterView& view) {
   for (const auto& [address, copies] : view.others) {
     if (!copies.ok()) continue;
-    for (const CopyState& copy : *copies) {
+    for (const ReplicaState& copy : *copies) {
       if (copy.health.ok()) continue;
       return absl::StrCat("The instance at ", address,
                           " has a stopped replica, or a damaged one. Its /cluster has the next step. The error: ",
@@ -141,7 +144,7 @@ std::string FindTroubleElsewhere(const ClusterView& view) {
   }
   for (const auto& [address, copies] : view.others) {
     if (!copies.ok()) continue;
-    if (std::all_of(copies->begin(), copies->end(), [](const CopyState& copy) { return copy.lag <= kLagMax; }))
+    if (std::all_of(copies->begin(), copies->end(), [](const ReplicaState& copy) { return copy.lag <= kLagMax; }))
       continue;
     return absl::StrCat("The instance at ", address,
                         " is behind, so it serves stale reads. Wait until it has caught up. If its lag grows, that "
@@ -225,9 +228,9 @@ ClusterReport ReportOn(const ClusterView& view) {
   report.is_well = report.summary.empty();
   if (report.is_well)
     report.summary = "The cluster is healthy. Every partition has a leader, and the replicas are up to date.";
-  const auto lacks_replicas = [&](const Partition& partition) { return partition.copies < view.wanted_copies; };
+  const auto lacks_replicas = [&](const Partition& partition) { return partition.copies < view.wanted_replicas; };
   if (report.is_well && std::ranges::any_of(report.partitions, lacks_replicas)) {  // every restart causes this
-    report.summary = absl::StrCat("Every partition has a leader, but some have fewer than ", view.wanted_copies,
+    report.summary = absl::StrCat("Every partition has a leader, but some have fewer than ", view.wanted_replicas,
                                   " replicas. Start the missing instances, or wait for --copies_move_after.");
   }
   if (report.is_well && !view.isolated_peers.empty()) {  // that instance raises the alert

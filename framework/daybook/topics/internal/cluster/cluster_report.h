@@ -11,27 +11,27 @@
 #include "absl/status/statusor.h"
 #include "daybook/cluster/internal/instance.h"
 #include "daybook/core/timestamp.h"
-#include "daybook/forwarding/internal/copy_state.h"
+#include "daybook/forwarding/internal/replica_state.h"
 
 namespace daybook::topics {
 
-// What another instance says of its copies, by the number of the partition; or why it gives no answer.
-using OtherCopies = absl::StatusOr<std::vector<forwarding::CopyState>>;
+// The states of another instance's replicas by partition, or the reason why it does not respond.
+using PeerReplicas = absl::StatusOr<std::vector<forwarding::ReplicaState>>;
 
 // What an instance knows of its cluster.
 struct ClusterView {
   std::string address;  // where the others reach it
   absl::Status health;  // as cluster::Instance::health
   std::vector<cluster::PartitionState> partitions;
-  std::map<std::string, OtherCopies> others;   // by address; those that have not been asked yet are missing
+  std::map<std::string, PeerReplicas> others;  // by address; those that have not been asked yet are missing
   absl::Status topic_health = {};              // as in cluster::Instance
   std::size_t unused_partitions = 0;           // partitions added to the topic that the journal does not use
   std::map<std::string, Timestamp> lost = {};  // the instances that stopped responding in the last hour, and when
   absl::Status isolation = {};                 // as in cluster::Instance
   std::vector<std::string> isolated_peers = {};
-  std::string disagreement = {};  // as in cluster::Instance
-  absl::Status move_error = {};   // as in cluster::Instance
-  std::size_t wanted_copies = 0;  // --copies
+  std::string disagreement = {};    // as in cluster::Instance
+  absl::Status move_error = {};     // as in cluster::Instance
+  std::size_t wanted_replicas = 0;  // --copies
   cluster::StalledWork stalled = {};
   cluster::ReplicaShortage shortage = {};
   absl::Status currency = {};                     // the first error of cluster::Instance::CheckCurrent
@@ -41,7 +41,7 @@ struct ClusterView {
 // The same for operators.
 struct ClusterReport {
   struct Partition {
-    std::uint64_t lag = 0;           // records of the journal that this copy lacks
+    std::uint64_t lag = 0;           // records of the journal that this replica lacks
     std::uint64_t void_records = 0;  // of all kinds
     bool has_leader = false;         // that answers
     std::string state;               // one sentence

@@ -20,7 +20,7 @@ ClusterWatch::ClusterWatch(const cluster::Instance& instance) : instance_(instan
 ClusterView ClusterWatch::Look() const {
   ClusterView view = {instance_.address(),      instance_.health(),           instance_.Partitions(), {},
                       instance_.topic_health(), instance_.unused_partitions()};
-  view.others = instance_.OtherCopies();
+  view.others = instance_.PeerReplicas();
   view.isolated_peers = instance_.IsolatedPeers();
   view.isolation = instance_.isolation();
   view.disagreement = instance_.disagreement();
@@ -30,14 +30,14 @@ ClusterView ClusterWatch::Look() const {
   view.shortage = instance_.shortage();
   for (const cluster::PartitionState& known : view.partitions)
     view.currency.Update(instance_.CheckCurrent(known.partition));
-  view.wanted_copies = instance_.wanted_copies();
+  view.wanted_replicas = instance_.wanted_replicas();
   absl::MutexLock lock(&mu_);
   view.lost = lost_;
   return view;
 }
 
 void ClusterWatch::TrackLost() {
-  std::map<std::string, OtherCopies> responses = instance_.OtherCopies();
+  std::map<std::string, PeerReplicas> responses = instance_.PeerReplicas();
   absl::MutexLock lock(&mu_);
   const Timestamp now = Clock::System().Now();
   for (const auto& [address, previous] : others_) {

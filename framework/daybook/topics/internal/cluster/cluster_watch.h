@@ -30,7 +30,7 @@ class ClusterWatch {
 
   const cluster::Instance& instance_;
   mutable absl::Mutex mu_;
-  std::map<std::string, OtherCopies> others_ ABSL_GUARDED_BY(mu_);  // what each answered last, by address
+  std::map<std::string, PeerReplicas> others_ ABSL_GUARDED_BY(mu_);  // what each answered last, by address
   std::map<std::string, Timestamp> lost_ ABSL_GUARDED_BY(mu_);
   std::optional<daybook::internal::PeriodicTask> task_;
 };

@@ -40,7 +40,7 @@ bool BelongsToCluster(const std::string& data_dir, const cluster::InstanceOption
 }
 
 // A replacement can hold values that this instance has swept, even those of another partition's erasures.
-absl::Status RequestNewSweep(const std::vector<std::string>& folders, const CopyFoldersOptions& directory,
+absl::Status RequestNewSweep(const std::vector<std::string>& folders, const ReplicaFoldersOptions& directory,
                              const cluster::InstanceOptions& options) {
   for (PartitionId id; id.value() < folders.size(); id = id.Next()) {
     if (!store::internal::HasStore(folders[id.value()])) continue;
@@ -82,7 +82,7 @@ absl::Status VerifyInstanceCopy(const std::string& folder) {
   return error ? fault : absl::OkStatus();
 }
 
-absl::StatusOr<int> FetchReplacements(const CopyFoldersOptions& directory, const cluster::InstanceOptions& options,
+absl::StatusOr<int> FetchReplacements(const ReplicaFoldersOptions& directory, const cluster::InstanceOptions& options,
                                       bus::Bus& bus) {
   using cluster::internal::ReplicaSource;
   if (directory.data_dir.empty() || !BelongsToCluster(directory.data_dir, options)) return 0;
@@ -109,7 +109,7 @@ absl::StatusOr<int> FetchReplacements(const CopyFoldersOptions& directory, const
   return received;
 }
 
-absl::Status AdoptReplacements(const CopyFoldersOptions& directory, const cluster::InstanceOptions& options) {
+absl::Status AdoptReplacements(const ReplicaFoldersOptions& directory, const cluster::InstanceOptions& options) {
   if (directory.data_dir.empty()) return absl::OkStatus();
   DAYBOOK_ASSIGN_OR_RETURN(std::vector<std::string> folders,
                            app::EventLogsIn(directory.data_dir, directory.partitions));

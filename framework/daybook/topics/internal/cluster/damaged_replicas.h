@@ -6,7 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/cluster/internal/instance.h"
-#include "daybook/topics/internal/cluster/copy_folders.h"
+#include "daybook/topics/internal/cluster/replica_folders.h"
 
 namespace daybook::topics::internal {
 
@@ -28,10 +28,10 @@ absl::Status VerifyReplica(const std::string& folder);
 absl::Status VerifyInstanceCopy(const std::string& folder);
 
 // For a start that has failed on damage: receives a replacement for each damaged replica, and returns their number.
-absl::StatusOr<int> FetchReplacements(const CopyFoldersOptions& directory, const cluster::InstanceOptions& options,
+absl::StatusOr<int> FetchReplacements(const ReplicaFoldersOptions& directory, const cluster::InstanceOptions& options,
                                       bus::Bus& bus);
 // Puts the waiting replacements in place. Call it before the data directory is opened.
-absl::Status AdoptReplacements(const CopyFoldersOptions& directory, const cluster::InstanceOptions& options);
+absl::Status AdoptReplacements(const ReplicaFoldersOptions& directory, const cluster::InstanceOptions& options);
 
 }  // namespace daybook::topics::internal
 

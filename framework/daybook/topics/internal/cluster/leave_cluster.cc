@@ -16,7 +16,7 @@
 namespace daybook::topics::internal {
 namespace {
 
-absl::Status CheckCanLeave(const CopyFoldersOptions& directory, const store::internal::StoredLogs& stored) {
+absl::Status CheckCanLeave(const ReplicaFoldersOptions& directory, const store::internal::StoredLogs& stored) {
   if (stored.logs.size() != directory.partitions) {
     return absl::FailedPreconditionError(
         absl::StrCat("--leave_cluster: ", directory.data_dir, " has ", stored.logs.size(),
@@ -38,7 +38,7 @@ absl::Status RequestNewTimeline(const std::string& data_dir) {
 
 }  // namespace
 
-absl::Status LeaveCluster(const CopyFoldersOptions& directory, UncutReplicas uncut) {
+absl::Status LeaveCluster(const ReplicaFoldersOptions& directory, UncutReplicas uncut) {
   auto stored = store::internal::StoredLogs::Open(directory.data_dir);
   DAYBOOK_RETURN_IF_ERROR(stored.damage);
   if (stored.logs.empty() || (app::PartitionsIn(directory.data_dir) == 0 && !stored.is_partial)) {

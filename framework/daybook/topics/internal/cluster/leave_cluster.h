@@ -2,7 +2,7 @@
 #define DAYBOOK_TOPICS_INTERNAL_CLUSTER_LEAVE_CLUSTER_H_
 
 #include "absl/status/status.h"
-#include "daybook/topics/internal/cluster/copy_folders.h"
+#include "daybook/topics/internal/cluster/replica_folders.h"
 #include "daybook/topics/internal/cluster/uncut_replicas.h"
 
 namespace daybook::topics::internal {
@@ -14,7 +14,7 @@ namespace daybook::topics::internal {
 // Thread safety: a free function. Errors, after which nothing has changed:
 //   kNotFound            the directory has no log
 //   kFailedPrecondition  it has another number of partitions, lacks some, is possibly inconsistent, or is in use
-absl::Status LeaveCluster(const CopyFoldersOptions& directory, UncutReplicas uncut = UncutReplicas::kRefuse);
+absl::Status LeaveCluster(const ReplicaFoldersOptions& directory, UncutReplicas uncut = UncutReplicas::kRefuse);
 
 }  // namespace daybook::topics::internal
 

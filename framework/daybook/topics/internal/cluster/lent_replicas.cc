@@ -66,7 +66,8 @@ class Loan {
     if (made.logs.empty()) return absl::OkStatus();
     for (const store::LogEnd& log : made.logs) {
       response.add_held(partitions[log.folder]);
-      DAYBOOK_ASSIGN_OR_RETURN(const auto replica, OpenCopy(copy_.replicas, PartitionId(partitions[log.folder])));
+      DAYBOOK_ASSIGN_OR_RETURN(const auto replica,
+                               OpenReplicaStore(copy_.replicas, PartitionId(partitions[log.folder])));
       DAYBOOK_RETURN_IF_ERROR(erasure::internal::DistrustSweeps(*replica));
     }
     return store::internal::MarkPartial(copy_.replicas.data_dir, copy_.journal, copy_.replicas.partitions);

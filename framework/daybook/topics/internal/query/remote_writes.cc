@@ -73,14 +73,14 @@ class CommandServiceLog final : public app::SharedLog {
     leader.health = [this, id] { return watch_->health(id).ok() ? absl::OkStatus() : CommandServiceAway(); };
     leader.timeout = timeout_;
     leader.current_address = [this, id] { return watch_->AddressOf(id); };
-    const forwarding::CopyPlace place = {
+    const forwarding::ReplicaLocation place = {
         .address = [this, id] { return watch_->health(id).ok() ? watch_->AddressOf(id) : ""; },
         .if_silent = CommandServiceAway()};
     return runtime::NewRemotePartition(options, std::move(leader), copies_.emplace_back(links_, id, place), *links_);
   }
 
   std::unique_ptr<runtime::Partition> OpenRefusing(const runtime::PartitionOptions& options) {
-    const forwarding::CopyPlace place = {.address = [] { return std::string(); }, .if_silent = NotServedHere()};
+    const forwarding::ReplicaLocation place = {.address = [] { return std::string(); }, .if_silent = NotServedHere()};
     auto partition =
         std::make_unique<runtime::StandingPartition>(options, copies_.emplace_back(nullptr, options.partition, place));
     partition->Refuse(NotServedHere());

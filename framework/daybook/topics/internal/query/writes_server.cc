@@ -32,9 +32,9 @@ class ServedLog {
     is_stopping_ = true;
   }
 
-  std::vector<forwarding::CopyState> Copies() const {
+  std::vector<forwarding::ReplicaState> ReplicaStates() const {
     const absl::Status usable = Usable();
-    std::vector<forwarding::CopyState> copies;
+    std::vector<forwarding::ReplicaState> copies;
     for (const runtime::Partition* const partition : engine_.partitions()) {
       copies.push_back({.health = usable.ok() ? partition->health() : usable});
     }
@@ -128,7 +128,7 @@ absl::StatusOr<std::string> ServeWrites(const WritesServerOptions& options, app:
   serving.address = options.writes.address;
   serving.tls = options.writes.tls;
   serving.secret = options.writes.secret;
-  serving.copies = [&log] { return log.Copies(); };
+  serving.copies = [&log] { return log.ReplicaStates(); };
   serving.copy_of = [&log](PartitionId partition) { return log.Replica(partition); };
   serving.describe = [&log, instance = options.instance](v1::CommandSide& side) {
     log.Describe(side);

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_FORWARDING_INTERNAL_COPY_STATE_H_
-#define DAYBOOK_FORWARDING_INTERNAL_COPY_STATE_H_
+#ifndef DAYBOOK_FORWARDING_INTERNAL_REPLICA_STATE_H_
+#define DAYBOOK_FORWARDING_INTERNAL_REPLICA_STATE_H_
 
 #include <cstdint>
 
@@ -7,8 +7,8 @@
 
 namespace daybook::forwarding {
 
-// What an instance says of its copy of a partition.
-struct CopyState {
+// The state that an instance reports for its replica of a partition.
+struct ReplicaState {
   enum class Kind {
     kKept,
     kUnneeded,  // it will be removed
@@ -16,10 +16,10 @@ struct CopyState {
   };
 
   std::uint64_t lag = 0;  // records of the journal that it lacks
-  absl::Status health;    // OK, or why the copy has stopped
+  absl::Status health;    // OK, or why the replica has stopped
   Kind kind = Kind::kKept;
 };
 
 }  // namespace daybook::forwarding
 
-#endif  // DAYBOOK_FORWARDING_INTERNAL_COPY_STATE_H_
+#endif  // DAYBOOK_FORWARDING_INTERNAL_REPLICA_STATE_H_

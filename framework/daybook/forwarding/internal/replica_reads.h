@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_FORWARDING_INTERNAL_COPY_READING_H_
-#define DAYBOOK_FORWARDING_INTERNAL_COPY_READING_H_
+#ifndef DAYBOOK_FORWARDING_INTERNAL_REPLICA_READS_H_
+#define DAYBOOK_FORWARDING_INTERNAL_REPLICA_READS_H_
 
 #include <cstdint>
 #include <string_view>
@@ -11,10 +11,10 @@
 
 namespace daybook::forwarding {
 
-// Answers what an instance without a copy of a partition asks about it (remote_event_store.h).
+// Serves the reads of an instance that has no replica of a partition (remote_event_store.h).
 //
 // Thread safety: free functions. Errors as those of the store.
-absl::Status ReadCopy(store::EventStore& copy, const v1::ReadRequest& question, v1::ReadAnswer& answer);
+absl::Status ReadFromReplica(store::EventStore& copy, const v1::ReadRequest& question, v1::ReadAnswer& answer);
 // Reads the next events for a query service, and waits briefly at the end of the log. kFailedPrecondition: the log does
 // not have the caller's last event. kUnavailable: this replica may still get it.
 absl::Status FetchEvents(runtime::Partition& partition, const v1::FetchRequest& request, v1::FetchResponse& response);
@@ -22,9 +22,9 @@ absl::Status FetchEvents(runtime::Partition& partition, const v1::FetchRequest& 
 absl::Status AwaitReplication(runtime::Partition& partition);
 // kUnavailable, PLACEMENT_DIFFERS: two programs assign a stream to different partitions.
 absl::Status PlacementDiffers(std::string_view category);
-// kUnavailable, NOT_OWNER: there is no copy here.
-absl::Status NoCopy(std::uint32_t partition);
+// kUnavailable, NOT_OWNER: there is no replica here.
+absl::Status NoReplica(std::uint32_t partition);
 
 }  // namespace daybook::forwarding
 
-#endif  // DAYBOOK_FORWARDING_INTERNAL_COPY_READING_H_
+#endif  // DAYBOOK_FORWARDING_INTERNAL_REPLICA_READS_H_

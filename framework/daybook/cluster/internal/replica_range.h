@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_CLUSTER_INTERNAL_COPY_RANGE_H_
-#define DAYBOOK_CLUSTER_INTERNAL_COPY_RANGE_H_
+#ifndef DAYBOOK_CLUSTER_INTERNAL_REPLICA_RANGE_H_
+#define DAYBOOK_CLUSTER_INTERNAL_REPLICA_RANGE_H_
 
 #include <cstddef>
 
@@ -19,18 +19,17 @@ struct PartitionRange {
 // What Kafka's range assignment gives to the member at `place` among so many.
 PartitionRange AssignedTo(std::size_t place, std::size_t members, std::size_t partitions);
 
-// Of which partitions an instance keeps a copy, given those that it decides: also of those that it would decide if any
-// `copies` - 1 other instances were gone. So there are `copies` of each partition, or a few more, and any of these
-// losses hands it to an instance that has one, or to one that had nothing to decide. With fewer instances, each has
-// all.
+// Returns the partitions that an instance replicates, given those that it leads. They include the partitions that it
+// would lead if any `copies` - 1 other instances failed. Each partition thus has at least `copies` replicas, and its
+// next leader either holds one or led nothing before. With fewer instances, each replicates all partitions.
 //
-//   const PartitionRange kept = CopiesFor({4, 8}, 16, 2);   // 0 to 10, of four instances
+//   const PartitionRange kept = ReplicaRangeFor({4, 8}, 16, 2);   // 0 to 10, of four instances
 //
 // It needs no knowledge of the others, and covers all numbers of instances with which it would decide these.
 //
 // Thread safety: free functions.
-PartitionRange CopiesFor(const PartitionRange& decided, std::size_t partitions, std::size_t copies);
+PartitionRange ReplicaRangeFor(const PartitionRange& decided, std::size_t partitions, std::size_t copies);
 
 }  // namespace daybook::cluster
 
-#endif  // DAYBOOK_CLUSTER_INTERNAL_COPY_RANGE_H_
+#endif  // DAYBOOK_CLUSTER_INTERNAL_REPLICA_RANGE_H_

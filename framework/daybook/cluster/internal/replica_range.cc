@@ -1,4 +1,4 @@
-#include "daybook/cluster/internal/copy_range.h"
+#include "daybook/cluster/internal/replica_range.h"
 
 #include <algorithm>
 
@@ -18,7 +18,7 @@ PartitionRange AssignedTo(std::size_t place, std::size_t members, std::size_t pa
   return {begin, begin + each + (place < more ? 1 : 0)};
 }
 
-PartitionRange CopiesFor(const PartitionRange& decided, std::size_t partitions, std::size_t copies) {
+PartitionRange ReplicaRangeFor(const PartitionRange& decided, std::size_t partitions, std::size_t copies) {
   PartitionRange kept = decided;
   if (decided.begin == decided.end) return decided;
   for (std::size_t members = 1; members <= partitions + copies; ++members) {

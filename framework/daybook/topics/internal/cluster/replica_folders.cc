@@ -1,4 +1,4 @@
-#include "daybook/topics/internal/cluster/copy_folders.h"
+#include "daybook/topics/internal/cluster/replica_folders.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -34,7 +34,7 @@ namespace {
 constexpr char kRemoved[] = ".removed";
 constexpr char kArriving[] = ".arriving";
 
-absl::StatusOr<fs::path> FolderOf(const CopyFoldersOptions& options, PartitionId partition) {
+absl::StatusOr<fs::path> FolderOf(const ReplicaFoldersOptions& options, PartitionId partition) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::vector<std::string> folders,
                            app::EventLogsIn(options.data_dir, options.partitions));
   return fs::path(options.data_dir) / folders[partition.value()];
@@ -65,14 +65,14 @@ absl::Status RemoveFolder(const fs::path& folder) {
   return FolderError(folder, "removed", error);
 }
 
-absl::Status RemoveLeftovers(const CopyFoldersOptions& options, PartitionId partition) {
+absl::Status RemoveLeftovers(const ReplicaFoldersOptions& options, PartitionId partition) {
   DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
   absl::Status removed = RemoveFolder(folder.string() + kRemoved);
   removed.Update(RemoveFolder(folder.string() + kArriving));
   return removed;
 }
 
-absl::Status RemoveCopy(const CopyFoldersOptions& options, PartitionId partition) {
+absl::Status RemoveReplica(const ReplicaFoldersOptions& options, PartitionId partition) {
   DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
   const fs::path removed = folder.string() + kRemoved;
   DAYBOOK_RETURN_IF_ERROR(RemoveFolder(removed));
@@ -80,8 +80,8 @@ absl::Status RemoveCopy(const CopyFoldersOptions& options, PartitionId partition
   return RemoveFolder(removed);
 }
 
-absl::StatusOr<std::unique_ptr<store::EventStore>> OpenCopyIn(const CopyFoldersOptions& options, PartitionId partition,
-                                                              const fs::path& folder) {
+absl::StatusOr<std::unique_ptr<store::EventStore>> OpenReplicaStoreIn(const ReplicaFoldersOptions& options,
+                                                                      PartitionId partition, const fs::path& folder) {
   std::error_code error;
   store::internal::CreatePrivateFolders(folder.parent_path(), error);
   DAYBOOK_RETURN_IF_ERROR(FolderError(folder, "created", error));
@@ -96,7 +96,7 @@ absl::StatusOr<std::unique_ptr<store::EventStore>> OpenCopyIn(const CopyFoldersO
 }
 
 // The next start finishes an interrupted call.
-absl::Status ReplaceCopy(const CopyFoldersOptions& options, PartitionId partition) {
+absl::Status ReplaceReplica(const ReplicaFoldersOptions& options, PartitionId partition) {
   DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
   const fs::path replacement = folder.string() + internal::kReplacementSuffix;
   const fs::path removed = folder.string() + kRemoved;
@@ -109,7 +109,7 @@ absl::Status ReplaceCopy(const CopyFoldersOptions& options, PartitionId partitio
   return RemoveFolder(removed);
 }
 
-absl::Status ReceiveCopy(const CopyFoldersOptions& options, PartitionId partition,
+absl::Status ReceiveCopy(const ReplicaFoldersOptions& options, PartitionId partition,
                          const std::function<absl::Status(const std::string&)>& fill) {
   DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
   const fs::path arriving = folder.string() + kArriving;
@@ -127,7 +127,7 @@ absl::Status ReceiveCopy(const CopyFoldersOptions& options, PartitionId partitio
   const fs::path replacement = folder.string() + internal::kReplacementSuffix;
   if (fs::exists(replacement, error)) return RemoveFolder(arriving);
   DAYBOOK_RETURN_IF_ERROR(RenameDurably(arriving, replacement));
-  return store::internal::HasStore(folder) ? absl::OkStatus() : ReplaceCopy(options, partition);
+  return store::internal::HasStore(folder) ? absl::OkStatus() : ReplaceReplica(options, partition);
 }
 
 // After an error, it returns the largest number.
@@ -136,8 +136,8 @@ std::uint64_t FreeBytesIn(const std::string& data_dir) {
   return fs::space(data_dir, error).available;
 }
 
-// Without a directory: which copies have been made.
-class MadeCopies {
+// Without a directory: which replicas have been made.
+class CreatedReplicas {
  public:
   bool Has(PartitionId partition) const ABSL_LOCKS_EXCLUDED(mu_) {
     absl::MutexLock lock(&mu_);
@@ -157,8 +157,8 @@ class MadeCopies {
   std::set<PartitionId> made_ ABSL_GUARDED_BY(mu_);
 };
 
-cluster::CopyFolders CopiesInMemory() {
-  const auto made = std::make_shared<MadeCopies>();
+cluster::ReplicaFolders ReplicasInMemory() {
+  const auto made = std::make_shared<CreatedReplicas>();
   return {.has = [made](PartitionId partition) { return made->Has(partition); },
           .open = [made](PartitionId partition) -> absl::StatusOr<std::unique_ptr<store::EventStore>> {
             made->Set(partition, true);
@@ -173,13 +173,14 @@ cluster::CopyFolders CopiesInMemory() {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<store::EventStore>> OpenCopy(const CopyFoldersOptions& options, PartitionId partition) {
+absl::StatusOr<std::unique_ptr<store::EventStore>> OpenReplicaStore(const ReplicaFoldersOptions& options,
+                                                                    PartitionId partition) {
   DAYBOOK_ASSIGN_OR_RETURN(const fs::path folder, FolderOf(options, partition));
-  return OpenCopyIn(options, partition, folder);
+  return OpenReplicaStoreIn(options, partition, folder);
 }
 
-cluster::CopyFolders CopyFoldersOf(const CopyFoldersOptions& options) {
-  if (options.data_dir.empty()) return CopiesInMemory();
+cluster::ReplicaFolders ReplicaFoldersOf(const ReplicaFoldersOptions& options) {
+  if (options.data_dir.empty()) return ReplicasInMemory();
   std::vector<fs::path> marks;  // of RocksDB. It is asked for them all the time
   for (std::uint32_t i = 0; i < options.partitions; ++i) {
     const absl::StatusOr<fs::path> folder = FolderOf(options, PartitionId(i));
@@ -192,17 +193,17 @@ cluster::CopyFolders CopyFoldersOf(const CopyFoldersOptions& options) {
               },
           .open =
               [options](PartitionId partition) {
-                auto replica = OpenCopy(options, partition);
+                auto replica = OpenReplicaStore(options, partition);
                 if (replica.ok()) store::internal::TreatAsReplica(**replica);
                 return replica;
               },
-          .remove = [options](PartitionId partition) { return RemoveCopy(options, partition); },
+          .remove = [options](PartitionId partition) { return RemoveReplica(options, partition); },
           .receive = std::bind_front(ReceiveCopy, options),
           .offer = std::bind_front(StoreFolders::MakeOf, options.data_dir),
           .remove_leftovers = std::bind_front(RemoveLeftovers, options),
           .free_bytes = std::bind_front(FreeBytesIn, options.data_dir),
-          .open_in = std::bind_front(OpenCopyIn, options),
-          .replace = std::bind_front(ReplaceCopy, options),
+          .open_in = std::bind_front(OpenReplicaStoreIn, options),
+          .replace = std::bind_front(ReplaceReplica, options),
           .scrub = store::internal::ScrubLog,
           .known_damage = store::internal::KnownDamage};
 }

@@ -1,4 +1,4 @@
-#include "daybook/cluster/internal/copy_range.h"
+#include "daybook/cluster/internal/replica_range.h"
 
 #include <gtest/gtest.h>
 
@@ -22,12 +22,12 @@ std::vector<PartitionRange> KeptByAll(std::size_t instances, std::size_t partiti
   std::vector<PartitionRange> kept;
   for (std::size_t i = 0; i < instances; ++i) {
     const PartitionRange decided = AssignedTo(i, instances, partitions);
-    kept.push_back(decided.begin == decided.end ? PartitionRange() : CopiesFor(decided, partitions, copies));
+    kept.push_back(decided.begin == decided.end ? PartitionRange() : ReplicaRangeFor(decided, partitions, copies));
   }
   return kept;
 }
 
-TEST(CopyRangeTest, AnyLossHandsEachPartitionToAnInstanceThatHasACopy) {
+TEST(ReplicaRangeTest, AnyLossHandsEachPartitionToAnInstanceThatHasACopy) {
   for (std::size_t partitions = 1; partitions <= kPartitionsMax; partitions += partitions < 40 ? 1 : 11) {
     for (std::size_t instances = 2; instances <= kInstancesMax; ++instances) {
       const std::vector<PartitionRange> kept = KeptByAll(instances, partitions, 2);
@@ -44,7 +44,7 @@ TEST(CopyRangeTest, AnyLossHandsEachPartitionToAnInstanceThatHasACopy) {
   }
 }
 
-TEST(CopyRangeTest, AnyTwoLossesAreCoveredByThreeCopies) {
+TEST(ReplicaRangeTest, AnyTwoLossesAreCoveredByThreeCopies) {
   for (const std::size_t partitions : {1u, 7u, 16u, 64u}) {
     for (std::size_t instances = 3; instances <= kInstancesMax; ++instances) {
       const std::vector<PartitionRange> kept = KeptByAll(instances, partitions, 3);
@@ -64,7 +64,7 @@ TEST(CopyRangeTest, AnyTwoLossesAreCoveredByThreeCopies) {
   }
 }
 
-TEST(CopyRangeTest, ThereAreAsManyCopiesAsAskedForOrAFewMore) {
+TEST(ReplicaRangeTest, ThereAreAsManyCopiesAsAskedForOrAFewMore) {
   for (const std::size_t partitions : {16u, 32u, 64u}) {
     for (std::size_t instances = 1; instances <= partitions / 2 && instances <= kInstancesMax; ++instances) {
       std::size_t copies = 0;
@@ -75,12 +75,12 @@ TEST(CopyRangeTest, ThereAreAsManyCopiesAsAskedForOrAFewMore) {
   }
 }
 
-TEST(CopyRangeTest, AFewInstancesHaveEverything) {
+TEST(ReplicaRangeTest, AFewInstancesHaveEverything) {
   const PartitionRange all = {0, 16};
-  EXPECT_EQ(CopiesFor(all, 16, 2), all);
-  EXPECT_EQ(CopiesFor({0, 8}, 16, 2), all);
-  EXPECT_EQ(CopiesFor({6, 11}, 16, 3), all);
-  EXPECT_NE(CopiesFor({4, 8}, 16, 2), all);
+  EXPECT_EQ(ReplicaRangeFor(all, 16, 2), all);
+  EXPECT_EQ(ReplicaRangeFor({0, 8}, 16, 2), all);
+  EXPECT_EQ(ReplicaRangeFor({6, 11}, 16, 3), all);
+  EXPECT_NE(ReplicaRangeFor({4, 8}, 16, 2), all);
 }
 
 }  // namespace

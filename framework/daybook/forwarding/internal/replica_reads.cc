@@ -1,4 +1,4 @@
-#include "daybook/forwarding/internal/copy_reading.h"
+#include "daybook/forwarding/internal/replica_reads.h"
 
 #include <memory>
 #include <optional>
@@ -92,7 +92,7 @@ absl::Status ReadOutcome(store::EventStore& copy, const v1::ReadRequest::Outcome
 
 }  // namespace
 
-absl::Status ReadCopy(store::EventStore& copy, const v1::ReadRequest& question, v1::ReadAnswer& answer) {
+absl::Status ReadFromReplica(store::EventStore& copy, const v1::ReadRequest& question, v1::ReadAnswer& answer) {
   switch (question.question_case()) {
     case v1::ReadRequest::kEvents:
       return ReadEvents(copy, question.events(), answer);
@@ -135,7 +135,7 @@ absl::Status PlacementDiffers(std::string_view category) {
       "PLACEMENT_DIFFERS");
 }
 
-absl::Status NoCopy(std::uint32_t partition) {
+absl::Status NoReplica(std::uint32_t partition) {
   return WithReason(absl::UnavailableError(absl::StrCat("this instance has no replica of partition ", partition)),
                     "NOT_OWNER");
 }

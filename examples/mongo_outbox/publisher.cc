@@ -32,7 +32,9 @@ absl::Status PrepareTopic(const Settings& settings, bus::Bus& bus, const std::st
 }
 
 absl::Status Publisher::Init(const std::string& id) {
-  DAYBOOK_ASSIGN_OR_RETURN(producer_, bus_.NewTransactionalProducer({.id = id, .topics = {settings_.topic}}));
+  // A backfill's topic is known only from its batches. Another Init for it could undo a successor's fence.
+  const std::string letters = bus::DeadLetterTopic(settings_.dead_letter_prefix());
+  DAYBOOK_ASSIGN_OR_RETURN(producer_, bus_.NewTransactionalProducer({.id = id, .topics = {settings_.topic, letters}}));
   return producer_->Init(kKafkaTimeout);
 }
 
@@ -81,7 +83,7 @@ absl::Status Publisher::Send(std::string_view topic, std::string_view source, st
   }
   if (fits || is_deletion) {
     ++counts.events;
-    return producer_->Send({.topic = topic, .key = subject, .value = data, .headers = headers});
+    return SendWithRetries({.topic = topic, .key = subject, .value = data, .headers = headers});
   }
 
   ++counts.dead_letters;
@@ -99,8 +101,20 @@ absl::Status Publisher::Send(std::string_view topic, std::string_view source, st
   const bus::Record record{
       .topic = topic, .offset = bus::Offset(-1), .key = subject, .value = value, .headers = headers};
   bus::HeaderList letter_headers;
-  return producer_->Send(bus::MakeDeadLetter(record, {kProgram, "VALUE_CONVERTER", cause},
+  return SendWithRetries(bus::MakeDeadLetter(record, {kProgram, "VALUE_CONVERTER", cause},
                                              bus::DeadLetterTopic(settings_.dead_letter_prefix()), letter_headers));
+}
+
+// A new producer would meet these refusals again, because it waits for the first acknowledgement of each partition.
+absl::Status Publisher::SendWithRetries(const bus::OutgoingRecord& record) {
+  const absl::Duration deadline = daybook::MonotonicNow() + kKafkaTimeout;
+  while (true) {
+    absl::Status sent = producer_->Send(record);
+    const bool is_transient =
+        absl::IsResourceExhausted(sent) || bus::FailureOf(sent) == bus::TransactionFailure::kRetry;
+    if (!is_transient || daybook::MonotonicNow() >= deadline) return sent;
+    DAYBOOK_RETURN_IF_ERROR(pause_());
+  }
 }
 
 }  // namespace mongo_outbox

@@ -1,9 +1,11 @@
 #ifndef DAYBOOK_MONGO_OUTBOX_PUBLISHER_H_
 #define DAYBOOK_MONGO_OUTBOX_PUBLISHER_H_
 
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "daybook/bus/internal/bus.h"
@@ -23,7 +25,9 @@ class Publisher {
     int dead_letters = 0;
   };
 
-  Publisher(const Settings& settings, daybook::bus::Bus& bus) : settings_(settings), bus_(bus) {}
+  // `pause` waits briefly before a record is sent again. Its error ends the call.
+  Publisher(const Settings& settings, daybook::bus::Bus& bus, std::function<absl::Status()> pause)
+      : settings_(settings), bus_(bus), pause_(std::move(pause)) {}
 
   // Fences the previous publisher with this id, and aborts its open transaction.
   absl::Status Init(const std::string& id);
@@ -33,9 +37,11 @@ class Publisher {
  private:
   absl::Status Send(std::string_view topic, std::string_view source, std::string_view origin, Value event,
                     Counts& counts);
+  absl::Status SendWithRetries(const daybook::bus::OutgoingRecord& record);
 
   const Settings& settings_;
   daybook::bus::Bus& bus_;
+  const std::function<absl::Status()> pause_;
   std::unique_ptr<daybook::bus::TransactionalProducer> producer_;
   std::set<std::string> prepared_topics_;
 };

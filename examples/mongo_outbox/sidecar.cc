@@ -28,6 +28,7 @@ namespace bus = daybook::bus;
 using daybook::MonotonicNow;
 
 constexpr absl::Duration kRetryDelay = absl::Milliseconds(500);
+constexpr absl::Duration kSendRetryDelay = absl::Milliseconds(10);
 constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
 // After a short read, capture waits for more changes, so that a busy writer does not cause one batch per write.
 constexpr absl::Duration kLinger = absl::Milliseconds(20);
@@ -147,12 +148,17 @@ class Sidecar {
     return absl::OkStatus();
   }
 
+  absl::Status Pause() {
+    return shutdown_.WaitFor(kSendRetryDelay) ? absl::CancelledError("the sidecar is stopping") : absl::OkStatus();
+  }
+
   // Returns whether there was nothing to publish.
   absl::StatusOr<bool> PublishIfLeader() {
     if (membership_) DAYBOOK_RETURN_IF_ERROR(FollowElection());
     if (MonotonicNow() >= next_refresh_) DAYBOOK_RETURN_IF_ERROR(Refresh());
     if (!is_leader_) return true;
-    if (!publisher_) DAYBOOK_RETURN_IF_ERROR(publisher_.emplace(settings_, bus_).Init(group_));
+    if (!publisher_)
+      DAYBOOK_RETURN_IF_ERROR(publisher_.emplace(settings_, bus_, [this] { return Pause(); }).Init(group_));
     bool is_drained = true;
     for (const std::string& feed : feeds_) {
       DAYBOOK_ASSIGN_OR_RETURN(const Document batches, outbox_.ReadPending(feed));

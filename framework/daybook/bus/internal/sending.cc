@@ -1,18 +1,11 @@
 #include "daybook/bus/internal/sending.h"
 
-#include <cstddef>
 #include <utility>
 
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 
 namespace daybook::bus::internal {
-
-namespace {
-
-constexpr std::size_t kHeaderBytesMax = 4096;  // about; they count in the producer's room too
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<Sending>> Sending::Start(Bus& bus, std::string name, std::vector<std::string> topics) {
   auto sending = std::make_unique<Sending>();
@@ -25,8 +18,7 @@ absl::StatusOr<std::unique_ptr<Sending>> Sending::Start(Bus& bus, std::string na
 }
 
 absl::Status Sending::Send(const OutgoingRecord& record, absl::Duration timeout) {
-  const std::size_t bytes = record.key.value_or("").size() + record.value.value_or("").size() + kHeaderBytesMax;
-  DAYBOOK_RETURN_IF_ERROR(producer_->WaitForRoom(bytes, timeout));
+  DAYBOOK_RETURN_IF_ERROR(producer_->WaitForRoom(SizeOf(record), timeout));
   return producer_->Send(record, [this](const absl::StatusOr<Delivery>& delivery) {
     absl::MutexLock lock(&mu_);
     failed_.Update(delivery.status());

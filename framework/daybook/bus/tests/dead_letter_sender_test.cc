@@ -11,8 +11,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/reason.h"
 #include "daybook/bus/internal/dead_letter.h"
 #include "daybook/bus/internal/dead_letter_topics.h"
+#include "daybook/bus/internal/send_and_wait.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/testing/eventually.h"
 #include "daybook/testing/forwarding_bus.h"
@@ -167,6 +169,46 @@ TEST_F(DeadLetterSenderTest, ALetterThatItsTopicRefusesIsStoredWithoutItsContent
     EXPECT_EQ(resent.ToString().find("The original is " + entry.record) == std::string::npos, is_whole) << resent;
   }
   EXPECT_EQ(ReadTail(*bus_, {kEvents, BusPartition(0)}, 10, kSoon)->size(), 1U);
+}
+
+// A bus whose producers have no more room than their caller has waited for.
+class CrowdedBus final : public daybook::testing::ForwardingBus {
+ public:
+  using ForwardingBus::ForwardingBus;
+
+  absl::StatusOr<std::unique_ptr<Producer>> NewProducer(const ProducerOptions& options) override {
+    return std::make_unique<Crowded>(*ForwardingBus::NewProducer(options));
+  }
+
+ private:
+  class Crowded final : public daybook::testing::ForwardingProducer {
+   public:
+    using ForwardingProducer::ForwardingProducer;
+
+    absl::Status WaitForRoom(std::size_t bytes, absl::Duration /*timeout*/) override {
+      room_bytes_ = bytes;
+      return absl::OkStatus();
+    }
+    std::size_t SendTogether(std::span<ToSend> records, absl::Status& error) override {
+      if (SizeOf(records.front().record) <= room_bytes_) return ForwardingProducer::SendTogether(records, error);
+      error = WithReason(absl::ResourceExhaustedError("the queue is full"), "QUEUE_FULL");
+      return 0;
+    }
+
+   private:
+    std::size_t room_bytes_ = 0;
+  };
+};
+
+TEST(SendAndWaitTest, WaitsForRoomForLargeHeaders) {
+  const std::unique_ptr<Bus> memory = NewMemoryBus();
+  CrowdedBus bus(*memory);
+  const TopicSpec topic{.topic = kEvents};
+  ASSERT_EQ(EnsureTopics(bus.admin(), {&topic, 1}, kSoon), absl::OkStatus());
+  HeaderList headers;
+  headers.Add("note", std::string(10'000, 'x'));
+  const OutgoingRecord record{.topic = kEvents, .value = "v", .headers = headers.view()};
+  EXPECT_EQ(SendAndWait(bus, "replay", {&record, 1}, kSoon), absl::OkStatus());
 }
 
 }  // namespace

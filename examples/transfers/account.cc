@@ -87,20 +87,22 @@ std::optional<std::uint64_t> RoundToGather(const Reject& rejection) {
 Account::Decision Account::Decide(const State& state, const v1::Open& command, const Context& context) {
   Reject reject{Code::kInvalidArgument, "ACCOUNT_NOT_VALID", "The account cannot be opened like this.", {}};
   const std::optional<std::int64_t> cap = ParseAmount(command.net_debit_cap());
-  if (!cap) reject.violations.push_back({"/net_debit_cap", "NOT_AN_AMOUNT", "is not an amount like 1000.00"});
+  const std::string_view key = context.stream.key();
+  const std::string_view currency = key.substr(std::min(key.rfind('.'), key.size() - 1) + 1);
+  // An existing account can still be changed after its currency was withdrawn.
+  const bool is_current = DecimalsOf(currency).has_value();
+  const std::optional<std::string> why = WhyNotPayable(WrittenDecimals(command.net_debit_cap()), currency);
+  if (is_current && why) {
+    reject.message = *why;
+    reject.violations.push_back({"/net_debit_cap", "NOT_AN_AMOUNT", "has more decimals than its currency"});
+  } else if (!cap) {
+    reject.violations.push_back({"/net_debit_cap", "NOT_AN_AMOUNT", "is not an amount like 1000.00"});
+  }
   if (command.endpoint().empty()) reject.violations.push_back({"/endpoint", "REQUIRED", "is empty"});
-  if (!reject.violations.empty()) return reject;
-  if (!state.has_opened()) {
-    const std::string_view key = context.stream.key();
-    const std::string_view currency = key.substr(std::min(key.rfind('.'), key.size() - 1) + 1);
-    if (!DecimalsOf(currency)) {
-      reject.message = "An account's id must end with a current ISO 4217 code, as in alpha.USD.";
-      return reject;
-    }
-    if (std::optional<std::string> why = WhyNotPayable(*cap, currency)) {
-      reject.message = *std::move(why);
-      return reject;
-    }
+  if (!cap || !reject.violations.empty()) return reject;
+  if (!is_current && !state.has_opened()) {
+    reject.message = "An account's id must end with a current ISO 4217 code. Codes are upper case, as in alpha.USD.";
+    return reject;
   }
   v1::Opened opened;
   opened.set_net_debit_cap(*cap);

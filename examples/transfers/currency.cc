@@ -3,9 +3,6 @@
 #include <unicode/ucurr.h>
 #include <unicode/uenum.h>
 
-#include <array>
-#include <cstddef>
-
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
@@ -16,7 +13,6 @@ namespace transfers {
 namespace {
 
 constexpr char kWithoutMinorUnit[] = "BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF";
-constexpr std::array<std::int64_t, 5> kMinorUnitByDecimals = {10'000, 1'000, 100, 10, 1};
 
 // ICU has the decimals that people display. It omits minor units of little value, which ISO 4217 keeps.
 int IsoDecimals(const std::string& code, int displayed) {
@@ -50,11 +46,11 @@ std::optional<int> DecimalsOf(std::string_view currency) {
   return found == kDecimals->end() ? std::nullopt : std::optional(found->second);
 }
 
-std::optional<std::string> WhyNotPayable(std::int64_t amount, std::string_view currency) {
-  const std::optional<int> decimals = DecimalsOf(currency);
-  if (!decimals) return "The currency is not a current ISO 4217 code, such as USD.";
-  if (amount % kMinorUnitByDecimals.at(static_cast<std::size_t>(*decimals)) == 0) return std::nullopt;
-  return absl::StrCat("The amount has too many decimals: ", daybook::ToAbsl(currency), " has ", *decimals, ".");
+std::optional<std::string> WhyNotPayable(int decimals, std::string_view currency) {
+  const std::optional<int> allowed = DecimalsOf(currency);
+  if (!allowed) return "The currency is not a current ISO 4217 code. Codes are upper case, such as USD.";
+  if (decimals <= *allowed) return std::nullopt;
+  return absl::StrCat("The amount has too many decimals: ", daybook::ToAbsl(currency), " has ", *allowed, ".");
 }
 
 }  // namespace transfers

@@ -31,6 +31,20 @@ std::optional<std::int64_t> ParseAmount(std::string_view text) {
   return amount;
 }
 
+int WrittenDecimals(std::string_view text) {
+  const std::size_t point = text.find('.');
+  if (point == std::string_view::npos) return 0;
+  const auto is_digits = [](std::string_view part) { return std::ranges::all_of(part, absl::ascii_isdigit); };
+  const std::string_view decimals = text.substr(point + 1);
+  return is_digits(text.substr(0, point)) && is_digits(decimals) ? static_cast<int>(decimals.size()) : 0;
+}
+
+int SignificantDecimals(std::int64_t amount) {
+  int decimals = kDecimals;
+  for (; decimals > 0 && amount % 10 == 0; amount /= 10) --decimals;
+  return decimals;
+}
+
 std::optional<std::string> ParseBytes32(std::string_view text) {
   std::string bytes;
   if (!absl::WebSafeBase64Unescape(daybook::ToAbsl(text), &bytes) || bytes.size() != 32) return std::nullopt;

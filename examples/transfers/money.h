@@ -12,6 +12,11 @@ namespace transfers {
 // zeros and at most four decimals.
 std::optional<std::int64_t> ParseAmount(std::string_view text);
 
+// Returns how many decimals are written, so 2 for "1.10". Text that is not a decimal number has none.
+int WrittenDecimals(std::string_view text);
+// Returns how many decimals an amount in ten-thousandths needs, so 1 for 11000.
+int SignificantDecimals(std::int64_t amount);
+
 // Conditions and fulfilments are 32 bytes in base64url. nullopt: the text is not.
 std::optional<std::string> ParseBytes32(std::string_view text);
 // Whether the condition is the SHA-256 of the fulfilment.

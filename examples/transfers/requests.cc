@@ -16,6 +16,7 @@
 #include "daybook/app/message_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
+#include "transfers/currency.h"
 #include "transfers/money.h"
 #include "transfers/transfer.h"
 
@@ -128,7 +129,7 @@ v1::Prepare RequestReader::ReadPrepare() {
   // PostgreSQL could not store it in the ledger.
   Check(body.payee_fsp().find('\0') == std::string::npos, "/payeeFsp", kHasNul);
   Check(body.amount().currency().find('\0') == std::string::npos, "/amount/currency", kHasNul);
-  Require(body.amount().amount(), "/amount/amount", amount > 0, "is not an amount like 1.11");
+  CheckAmount(body.amount(), amount, command);
   Require(packet, "/ilpPacket", packet.size() <= kIlpPacketBytesMax && HasOnly(packet, "-_="),
           "is not base64url of at most 32768 characters");
   Require(body.condition(), "/condition", ParseBytes32(body.condition()).has_value(), kNotBytes32);
@@ -239,6 +240,18 @@ void RequestReader::Check(bool is_valid, const char* element, const char* detail
 void RequestReader::Require(const std::string& value, const char* element, bool is_valid, const char* detail) {
   if (value.empty()) return violations_.push_back({element, "REQUIRED", "is missing"});
   Check(is_valid, element, detail);
+}
+
+// A stored transfer may break its currency's rules, and must stay repeatable. So only a new one gets that fault.
+void RequestReader::CheckAmount(const v1::TransferRequest::Money& money, std::int64_t amount, v1::Prepare& command) {
+  const std::optional<std::string> why = WhyNotPayable(WrittenDecimals(money.amount()), money.currency());
+  if (amount == 0) {
+    const std::string detail = why ? "is not valid. " + *why : "is not an amount like 1.11";
+    Require(money.amount(), "/amount/amount", false, detail.c_str());
+  } else if (why) {
+    command.mutable_fault_if_new()->set_code(Error::MALFORMED);
+    command.mutable_fault_if_new()->set_description(*why);
+  }
 }
 
 void RequestReader::CheckExtensions(const v1::Extensions& extensions) {

@@ -37,7 +37,7 @@ Reject Refused(Code code, Error::Code reason, std::string message) {
 std::optional<Reject> CheckNew(const v1::Prepare& command, const Context& context) {
   if (CanonicalId(context.stream.key()) != context.stream.key()) return RejectUnknown(context.stream.key());
   const v1::Terms& terms = command.terms();
-  if (std::optional<std::string> why = WhyNotPayable(terms.amount(), terms.currency()))
+  if (std::optional<std::string> why = WhyNotPayable(SignificantDecimals(terms.amount()), terms.currency()))
     return Refused(Code::kInvalidArgument, Error::MALFORMED, *std::move(why));
   if (command.has_fault_if_new())
     return Refused(Code::kInvalidArgument, command.fault_if_new().code(), command.fault_if_new().description());

@@ -226,6 +226,21 @@ TEST(AccountSpec, OpensWithAnAmountAndAnAddress) {
       .ThenRejected(Code::kInvalidArgument, "ACCOUNT_NOT_VALID", {"/net_debit_cap", "/endpoint"});
 }
 
+TEST(AccountSpec, EveryCapMustFitTheCurrency) {
+  v1::Open open;
+  open.set_endpoint("127.0.0.1:9001");
+  for (const char* const cap : {"1000.5", "1000.0", "1000.00001"}) {
+    open.set_net_debit_cap(cap);
+    AccountSpec()
+        .On("alpha.JPY")
+        .Given(Opened(10'005'000))
+        .When(open)
+        .ThenRejected(Code::kInvalidArgument, "ACCOUNT_NOT_VALID", {"/net_debit_cap"});
+  }
+  open.set_net_debit_cap("1000");
+  AccountSpec().On("alpha.JPY").Given(Opened(10'005'000)).When(open).Then(Opened(10'000'000));
+}
+
 TEST(AccountSpec, ASuspendedOneCannotPay) {
   v1::Opened suspended = Opened(100);
   suspended.set_suspended(true);

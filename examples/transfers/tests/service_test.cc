@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <string>
 #include <utility>
@@ -110,7 +111,7 @@ class TransfersTest : public testing::TestWithParam<bool> {
   }
 
   void Open(const std::string& account, const Bank& bank) {
-    Put("/accounts/" + account, absl::StrCat(R"({"net_debit_cap":"10.00","endpoint":")", bank.endpoint(), R"("})"));
+    Put("/accounts/" + account, absl::StrCat(R"({"net_debit_cap":"10","endpoint":")", bank.endpoint(), R"("})"));
   }
 
   void Put(const std::string& path, const std::string& body) {
@@ -340,6 +341,33 @@ TEST_P(TransfersTest, WhatIsWrongWithARequestIsSaid) {
   EXPECT_THAT(last_, HasSubstr("/expiration is not a time"));
   EXPECT_EQ(Prepare("t1", "1.11", -absl::Hours(1)), 400);
   EXPECT_THAT(last_, HasSubstr("has expired already"));
+}
+
+TEST_P(TransfersTest, TheRefusalOfAnAmountOrACapNamesTheRule) {
+  Open("alpha.JPY", alpha_);
+  for (const auto& [amount, currency, rule] : {std::array{"1.00001", "KWD", "KWD has 3"},
+                                               {"1.0001", "KWD", "KWD has 3"},
+                                               {"1.5", "JPY", "JPY has 0"},
+                                               {"1.0", "JPY", "JPY has 0"},
+                                               {"1.110", "USD", "USD has 2"},
+                                               {"1", "usd", "upper case"},
+                                               {"1", "EUO", "ISO 4217"}}) {
+    EXPECT_EQ(Post(absl::StrReplaceAll(RequestOf("t1"), {{"1.11", amount}, {"USD", currency}})), 400) << amount;
+    EXPECT_THAT(last_, HasSubstr(R"("errorCode":"3101")"));
+    EXPECT_THAT(last_, HasSubstr(rule));
+    const std::string account = absl::StrCat(R"({"net_debit_cap":")", amount, R"(","endpoint":"127.0.0.1:1"})");
+    const auto reply = client_->Send("PUT", absl::StrCat("/accounts/alpha.", currency), {}, account);
+    EXPECT_EQ(reply->status, 422) << amount << " " << currency;
+    EXPECT_THAT(reply->body, HasSubstr(rule));
+  }
+  EXPECT_EQ(Prepare("t2", "1.10"), 202) << last_;
+}
+
+TEST_P(TransfersTest, AStoredTransferCanBeRepeatedWithSurplusZeros) {
+  Begin("t1");
+  EXPECT_EQ(Post(absl::StrReplaceAll(RequestOf("t1"), {{"1.11", "1.1100"}})), 202) << last_;
+  ASSERT_EQ(Fulfil("t1"), 200);
+  EXPECT_TRUE(Shows("/accounts/beta.USD", R"("position":-11100)"));
 }
 
 TEST_P(TransfersTest, AnIdCannotLeadToAnotherPathOfAParticipant) {

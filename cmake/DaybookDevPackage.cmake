@@ -7,7 +7,8 @@ set(daybook_cxx_packages libabsl-dev libgmock-dev libgrpc++-dev libgtest-dev lib
                          libsimdjson-dev libspdlog-dev prometheus-cpp-dev)
 set(daybook_dev_depends
   "daybook (= ${PROJECT_VERSION})" binutils libc6-dev ninja-build pkgconf protobuf-compiler protobuf-compiler-grpc
-  libavro-dev libboost-json${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev libjemalloc-dev libpq-dev librdkafka-dev
+  libavro-dev libboost-json${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev
+  libboost-url${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev libisal-dev libjemalloc-dev libpq-dev librdkafka-dev
   libssl-dev libutf8proc-dev libxxhash-dev zlib1g-dev)
 foreach(package IN LISTS daybook_cxx_packages)
   execute_process(COMMAND dpkg-query --show "--showformat=\${Version}" ${package} OUTPUT_VARIABLE version ERROR_QUIET)

@@ -19,7 +19,7 @@ function(_daybook_package_of library out)
     set(${out} "Protobuf|CONFIG" PARENT_SCOPE)
   elseif(library MATCHES "^protobuf::")
     set(${out} "Protobuf|MODULE" PARENT_SCOPE)
-  elseif(library MATCHES "^(avro|utf8proc|xxhash)::")
+  elseif(library MATCHES "^(avro|isal|utf8proc|xxhash)::")
     set(${out} "${CMAKE_MATCH_1}|MODULE" PARENT_SCOPE)
   elseif(library MATCHES "^RdKafka::")
     set(${out} "RdKafka|MODULE" PARENT_SCOPE)
@@ -100,7 +100,7 @@ install(FILES ${PROJECT_BINARY_DIR}/package/DaybookConfig.cmake ${PROJECT_BINARY
               ${CMAKE_CURRENT_LIST_DIR}/DaybookAllocator.cmake ${CMAKE_CURRENT_LIST_DIR}/DaybookProto.cmake
               ${CMAKE_CURRENT_LIST_DIR}/FindRdKafka.cmake ${CMAKE_CURRENT_LIST_DIR}/Findre2.cmake
               ${CMAKE_CURRENT_LIST_DIR}/DaybookCompiler.cmake ${CMAKE_CURRENT_LIST_DIR}/Findutf8proc.cmake
-              ${CMAKE_CURRENT_LIST_DIR}/Findavro.cmake
+              ${CMAKE_CURRENT_LIST_DIR}/Findavro.cmake ${CMAKE_CURRENT_LIST_DIR}/Findisal.cmake
               ${CMAKE_CURRENT_LIST_DIR}/Findxxhash.cmake ${CMAKE_CURRENT_LIST_DIR}/DaybookProgram.cmake
         DESTINATION ${daybook_cmake_dir})
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})

@@ -18,6 +18,7 @@ dependencies:
   - gmock=1.17.0
   - gtest=1.17.0
   - icu=78.3
+  - isa-l=2.32.1
   - jemalloc=5.3.0
   - libabseil=20260526.0
   - libboost-devel=1.91.0

@@ -7,7 +7,7 @@ daybook_module(http
           internal/request_rules.cc internal/response_stream.cc internal/shard.cc internal/socket_reader.cc
           internal/tls_context.cc
   PUBLIC daybook::base absl::any_invocable absl::inlined_vector absl::synchronization
-  PRIVATE absl::flat_hash_map Boost::headers Boost::json OpenSSL::Crypto OpenSSL::SSL Threads::Threads)
+  PRIVATE absl::flat_hash_map Boost::headers Boost::json Boost::url OpenSSL::Crypto OpenSSL::SSL Threads::Threads)
 # A program has the settings of the objects that it links.
 set_source_files_properties(internal/proxy_setting.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 

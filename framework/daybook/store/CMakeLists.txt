@@ -29,7 +29,7 @@ daybook_module(rocks
           rocks/internal/verification.cc rocks/internal/written_logs.cc
   HOT rocks/internal/format.cc
   PUBLIC daybook::store
-  PRIVATE ${daybook_rocksdb} absl::cleanup absl::flat_hash_map absl::inlined_vector absl::synchronization)
+  PRIVATE ${daybook_rocksdb} absl::cleanup absl::flat_hash_map absl::inlined_vector absl::synchronization isal::isal)
 if(daybook_rocksdb STREQUAL "RocksDB::rocksdb-shared")
   add_compile_definitions(DAYBOOK_SHARED_ROCKSDB)  # for the store and its tests
 endif()

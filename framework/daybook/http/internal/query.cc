@@ -1,5 +1,11 @@
 #include "daybook/http/internal/query.h"
 
+#include <algorithm>
+#include <boost/url/encode.hpp>
+#include <boost/url/encoding_opts.hpp>
+#include <boost/url/pct_string_view.hpp>
+#include <boost/url/rfc/unreserved_chars.hpp>
+
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
@@ -10,41 +16,14 @@ namespace {
 
 enum class Plus { kLiteral, kSpace };
 
-int HexValue(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-// Decodes what can be decoded; false if a '%' was not followed by two digits (it is kept).
-bool Unescape(std::string_view text, Plus plus, std::string& out) {
-  bool well_formed = true;
-  out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if (c == '+' && plus == Plus::kSpace) {
-      out.push_back(' ');
-    } else if (c != '%') {
-      out.push_back(c);
-    } else if (i + 2 < text.size() && HexValue(text[i + 1]) >= 0 && HexValue(text[i + 2]) >= 0) {
-      out.push_back(static_cast<char>(HexValue(text[i + 1]) << 4 | HexValue(text[i + 2])));
-      i += 2;
-    } else {
-      well_formed = false;
-      out.push_back(c);
-    }
-  }
-  return well_formed;
-}
-
-absl::StatusOr<std::string> DecodeStrictly(std::string_view text, Plus plus) {
-  std::string out;
-  if (!Unescape(text, plus, out)) {
+absl::StatusOr<std::string> DecodeEscapes(std::string_view text, Plus plus) {
+  const auto encoded = boost::urls::make_pct_string_view(text);
+  if (!encoded) {
     return absl::InvalidArgumentError(absl::StrCat("\"", ToAbsl(ReplaceInvalidUtf8(text)),
                                                    "\" has a '%' that is not followed by two hexadecimal digits"));
   }
-  if (out.find('\0') != std::string::npos || !IsValidUtf8(out)) {
+  std::string out = encoded->decode(boost::urls::encoding_opts(/*space_as_plus=*/plus == Plus::kSpace));
+  if (out.contains('\0') || !IsValidUtf8(out)) {
     return absl::InvalidArgumentError(
         absl::StrCat("\"", ToAbsl(ReplaceInvalidUtf8(text)), "\" is not UTF-8 without NUL after percent-decoding"));
   }
@@ -53,6 +32,7 @@ absl::StatusOr<std::string> DecodeStrictly(std::string_view text, Plus plus) {
 
 }  // namespace
 
+// boost::urls::parse_query would refuse characters that browsers and curl send unescaped, such as '|' and '{'.
 absl::StatusOr<Query> Query::Parse(std::string_view raw) {
   Query query;
   while (!raw.empty()) {
@@ -63,10 +43,10 @@ absl::StatusOr<Query> Query::Parse(std::string_view raw) {
       return absl::InvalidArgumentError(absl::StrCat("query string: more than ", kParametersMax, " parameters"));
     }
     const std::size_t equals = piece.find('=');
-    absl::StatusOr<std::string> name = DecodeStrictly(piece.substr(0, equals), Plus::kSpace);
+    absl::StatusOr<std::string> name = DecodeEscapes(piece.substr(0, equals), Plus::kSpace);
     if (!name.ok()) return Annotate(name.status(), "query string: name");
     absl::StatusOr<std::string> value =
-        DecodeStrictly(equals == std::string_view::npos ? std::string_view() : piece.substr(equals + 1), Plus::kSpace);
+        DecodeEscapes(equals == std::string_view::npos ? std::string_view() : piece.substr(equals + 1), Plus::kSpace);
     if (!value.ok()) return Annotate(value.status(), "query parameter " + *name);
     query.items_.emplace_back(*std::move(name), *std::move(value));
   }
@@ -88,26 +68,8 @@ std::vector<std::string_view> Query::All(std::string_view name) const {
   return values;
 }
 
-absl::StatusOr<std::string> PercentDecode(std::string_view text) { return DecodeStrictly(text, Plus::kLiteral); }
+absl::StatusOr<std::string> PercentDecode(std::string_view text) { return DecodeEscapes(text, Plus::kLiteral); }
 
-std::string PercentEncode(std::string_view text) {
-  constexpr char kHex[] = "0123456789ABCDEF";
-  const auto is_unreserved = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || c == '-' || c == '.' ||
-           c == '_' || c == '~';
-  };
-  std::size_t plain = 0;
-  while (plain < text.size() && is_unreserved(text[plain])) ++plain;
-  std::string out(text.substr(0, plain));
-  for (const char c : text.substr(plain)) {
-    if (is_unreserved(c)) {
-      out.push_back(c);
-    } else {
-      const auto byte = static_cast<unsigned char>(c);
-      out.append({'%', kHex[byte >> 4], kHex[byte & 15]});
-    }
-  }
-  return out;
-}
+std::string PercentEncode(std::string_view text) { return boost::urls::encode(text, boost::urls::unreserved_chars); }
 
 }  // namespace daybook::http

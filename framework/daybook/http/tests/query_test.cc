@@ -25,6 +25,11 @@ TEST(QueryTest, PlusIsASpaceAndEscapesAreDecodedOnce) {
   EXPECT_THAT(query.items(), ElementsAre(Pair("q", "a b+c d%25"), Pair("\xc3\xa9", "\xe2\x82\xac")));
 }
 
+TEST(QueryTest, CharactersThatClientsLeaveUnescapedAreAccepted) {
+  const Query query = Query::Parse("a[0]={\"b\":1}|^=&\xc3\xa9=#&").value();
+  EXPECT_THAT(query.items(), ElementsAre(Pair("a[0]", "{\"b\":1}|^="), Pair("\xc3\xa9", "#")));
+}
+
 TEST(QueryTest, ARefusalNamesTheBadParameter) {
   for (const char* bad : {"iban=%", "iban=%4", "iban=%zz", "iban=%ff", "iban=%00", "iban=\xff"}) {
     const auto query = Query::Parse(bad);

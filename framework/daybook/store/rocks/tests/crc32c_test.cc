@@ -23,9 +23,9 @@ TEST(Crc32cTest, HasTheKnownValue) { EXPECT_EQ(ExtendCrc32c(0, "123456789"), 0xe
 
 TEST(Crc32cTest, IsRightAtEveryLengthAndPlace) {
   std::string text;
-  for (int i = 0; i < 64; ++i) text.push_back(static_cast<char>(i * 37));
+  for (int i = 0; i < 608; ++i) text.push_back(static_cast<char>(i * 37));
   for (std::size_t begin = 0; begin < 9; ++begin) {
-    for (std::size_t size = 0; size <= 40; ++size) {
+    for (std::size_t size = 0; size <= 600; ++size) {
       const std::string_view bytes = std::string_view(text).substr(begin, size);
       EXPECT_EQ(ExtendCrc32c(7, bytes), Slowly(7, bytes)) << begin << " " << size;
     }

@@ -11,7 +11,7 @@
 #include "archive/index.h"
 #include "archive/subject.h"
 #include "archive/worker.h"
-#include "daybook/app/internal/json/status_json.h"
+#include "daybook/app/message_json.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -199,7 +199,9 @@ void Expose(const Intakes& intakes, Host& host) {
   host.metrics().AddCallback("archive_lag_records", "Records on the topics that were not read yet", {},
                              [lag] { return static_cast<double>(lag()); });
   host.AddStatus("stages.intake", [intakes, lag] {
-    return absl::StrCat(R"({"lag_records":)", lag(), R"(,"error":)", daybook::app::ToJson(CheckAll(intakes)), "}");
+    const absl::Status status = CheckAll(intakes);
+    const std::string error = status.ok() ? "null" : daybook::app::QuotedJson(status.ToString());
+    return absl::StrCat(R"({"lag_records":)", lag(), R"(,"error":)", error, "}");
   });
 }
 

@@ -17,7 +17,6 @@
 #include "daybook/erasure/sweep.h"
 #include "daybook/projection/states.h"
 #include "daybook/subscriptions/serve.h"
-#include "daybook/topics/internal/bus_figures.h"
 #include "daybook/topics/internal/kafka_settings.h"
 
 DAYBOOK_FLAG(std::vector<std::string>, topics, "Archive", {}, "the topics to archive, separated by commas");
@@ -110,7 +109,9 @@ class Topics final : public app::Extension {
       host.AddSharedCheck("follows", [] { return absl::UnavailableError("nothing is archived with --offline"); });
       return absl::OkStatus();
     }
-    kafka_.figures = daybook::topics::BusFigures(host.metrics());
+    kafka_.figures = [&metrics = host.metrics()](const auto& figures) {
+      for (const auto& figure : figures) metrics.GetGauge(figure.name, figure.help, figure.labels).Set(figure.value);
+    };
     DAYBOOK_ASSIGN_OR_RETURN(auto opened, daybook::bus::OpenKafkaBus(kafka_));
     daybook::bus::Bus& bus = host.Keep(std::move(opened));
     StartReplayer(engine, bus, host);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/string.hpp>
+#include <map>
 #include <ostream>
 #include <set>
 #include <vector>
@@ -16,12 +17,12 @@
 #include "consolidation/plan.h"
 #include "consolidation/schema.h"
 #include "daybook/base/status.h"
-#include "daybook/cdc/internal/connector_settings.h"
 
 namespace tables {
 namespace {
 
 using postgres::Connection;
+using ConnectorSettings = std::map<std::string, std::string>;
 
 // Each query returns one row for each problem. $1 lists the plan's tables.
 constexpr char kReplicationQuery[] = R"sql(
@@ -170,32 +171,42 @@ absl::Status CheckSchema(Connection& source, const v1::Plan& plan, std::ostream&
   return absl::FailedPreconditionError("the source differs from the plan. Migrate it, or update the plan:" + problems);
 }
 
-daybook::cdc::ConnectorConfiguration FixedSettings() {
-  daybook::cdc::ConnectorConfiguration settings = {
-      {"plugin.name", "pgoutput"},
-      {"publication.name", "daybook_tables"},
-      {"publication.autocreate.mode", "disabled"},
-      {"signal.data.collection", "public.dbz_signal"},
-      {"message.prefix.exclude.list", ".*"},
-      {"snapshot.mode", "initial"},
-      {"time.precision.mode", "adaptive"},
-      {"interval.handling.mode", "string"},
-      {"binary.handling.mode", "bytes"},
-      {"driver.options", kSessionOptions},
-      {"key.converter.schemas.enable", "false"},
-      {"value.converter.schemas.enable", "false"},
-      {"topic.creation.default.partitions", "1"},  // keeps both halves of a key change in order
-      {"topic.creation.default.replication.factor", "-1"},
-      {"topic.creation.default.retention.bytes", "-1"},
-      {"topic.creation.default.max.message.bytes", "16000000"},
-      {"producer.override.max.request.size", "16000000"}};
-  for (const daybook::cdc::ConnectorSetting& setting : daybook::cdc::ConnectorSettings()) {
-    if (setting.needed != setting.preset) settings.try_emplace(std::string(setting.name), setting.needed);
-  }
-  return settings;
+ConnectorSettings FixedSettings() {
+  constexpr char kJsonConverter[] = "org.apache.kafka.connect.json.JsonConverter";
+  return {// Every capture needs these. docs/guides/change-data-capture.md explains them.
+          {"connector.class", "io.debezium.connector.postgresql.PostgresConnector"},
+          {"key.converter", kJsonConverter},
+          {"value.converter", kJsonConverter},
+          {"value.converter.replace.null.with.default", "false"},
+          {"transforms", "resume"},
+          {"transforms.resume.type", "daybook.ResumeAtCommit"},
+          {"skipped.operations", "none"},
+          {"provide.transaction.metadata", "true"},
+          {"decimal.handling.mode", "string"},
+          {"heartbeat.interval.ms", "10000"},
+          {"heartbeat.action.query", "SELECT pg_logical_emit_message(false, 'daybook-heartbeat', '')"},
+          {"topic.creation.default.retention.ms", "-1"},
+          // These are the choices of this program.
+          {"plugin.name", "pgoutput"},
+          {"publication.name", "daybook_tables"},
+          {"publication.autocreate.mode", "disabled"},
+          {"signal.data.collection", "public.dbz_signal"},
+          {"message.prefix.exclude.list", ".*"},
+          {"snapshot.mode", "initial"},
+          {"time.precision.mode", "adaptive"},
+          {"interval.handling.mode", "string"},
+          {"binary.handling.mode", "bytes"},
+          {"driver.options", kSessionOptions},
+          {"key.converter.schemas.enable", "false"},
+          {"value.converter.schemas.enable", "false"},
+          {"topic.creation.default.partitions", "1"},  // keeps both halves of a key change in order
+          {"topic.creation.default.replication.factor", "-1"},
+          {"topic.creation.default.retention.bytes", "-1"},
+          {"topic.creation.default.max.message.bytes", "16000000"},
+          {"producer.override.max.request.size", "16000000"}};
 }
 
-void AddConnection(const Connection& source, daybook::cdc::ConnectorConfiguration& settings, std::ostream& warnings) {
+void AddConnection(const Connection& source, ConnectorSettings& settings, std::ostream& warnings) {
   for (const std::string name : {"port", "dbname", "user", "sslmode"})
     settings["database." + name] = source.Option(name);
   const std::string host = source.Option(source.Option("host").empty() ? "hostaddr" : "host");
@@ -264,7 +275,7 @@ absl::StatusOr<std::string> ConnectorJson(Connection& source, const v1::Plan& pl
   DAYBOOK_RETURN_IF_ERROR(CheckSchema(source, plan, warnings));
   DAYBOOK_RETURN_IF_ERROR(CheckReplication(source, plan));
   DAYBOOK_RETURN_IF_ERROR(CheckQuery(source, plan, kSetupQuery));
-  daybook::cdc::ConnectorConfiguration settings = FixedSettings();
+  ConnectorSettings settings = FixedSettings();
   for (const auto& [name, accepted] : ValueSettings(plan)) settings[name] = accepted.front();
   AddConnection(source, settings, warnings);
   settings["topic.prefix"] = topic_prefix;

@@ -3,6 +3,7 @@
 #include <google/protobuf/util/json_util.h>
 
 #include <fstream>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -20,8 +21,9 @@
 #include "consolidation/plan.h"
 #include "consolidation/references/rules.h"
 #include "daybook/base/status.h"
-#include "daybook/codec/internal/envelope.h"
 #include "daybook/codec/message_codec.h"
+#include "daybook/core/uuid.h"
+#include "daybook/v1/envelope.pb.h"
 
 DAYBOOK_FLAG(std::string, reapply, "Destination", "",
              "applies the whole log again, once; the value is the token from the message that suggests it");
@@ -44,8 +46,11 @@ WHERE (name = $1) <> (prefix = $2) AND name NOT IN (TABLE unused))";
 
 // Two logs that capture the same source can have the same event ids, but not the same times.
 absl::StatusOr<std::string> Identify(const EventView& event) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto metadata, daybook::codec::DecodeEnvelope(event.envelope));
-  return absl::StrCat(metadata.event_id.ToString(), "@", metadata.recorded_at.micros());
+  daybook::v1::Envelope envelope;
+  DAYBOOK_RETURN_IF_ERROR(daybook::codec::ParseStrictly(event.envelope, envelope));
+  const std::optional<daybook::Uuid> id = daybook::Uuid::FromBytes(envelope.event_id());
+  if (!id) return absl::DataLossError(absl::StrCat("event ", event.position.value(), " has no valid id"));
+  return absl::StrCat(id->ToString(), "@", envelope.recorded_at_us());
 }
 
 absl::StatusOr<bool> Contains(daybook::store::EventStore& log, const Checkpoint& checkpoint) {

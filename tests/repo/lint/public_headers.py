@@ -12,9 +12,9 @@ INTERNAL_INCLUDE = re.compile(r'^#include "daybook/(.*/internal/.*)\.h"', re.MUL
 # The internal headers that examples still include outside their tests. Add none: document an API instead.
 REMAINDER = {
     "archive": """
-        app/internal/json/status_json app/internal/long_reads bus/internal/bus bus/internal/command_consumer
-        bus/internal/dead_letter bus/internal/dead_letter_box bus/internal/dead_letter_topics http/internal/query
-        observe/internal/lag_watch topics/internal/bus_figures topics/internal/kafka_settings
+        app/internal/long_reads bus/internal/bus bus/internal/command_consumer bus/internal/dead_letter
+        bus/internal/dead_letter_box bus/internal/dead_letter_topics http/internal/query observe/internal/lag_watch
+        topics/internal/kafka_settings
     """,
     "beneficiary": """
         admin/internal/process_watch api/internal/batch app/internal/access/admission app/internal/conditions
@@ -26,7 +26,7 @@ REMAINDER = {
         http/internal/admin_access http/internal/query observe/internal/program process/internal/process_aggregate
     """,
     "consolidation": """
-        app/internal/host_access bus/internal/dead_letter_box cdc/internal/connector_settings codec/internal/envelope
+        app/internal/host_access bus/internal/dead_letter_box
     """,
     "mongo_outbox": """
         app/internal/edge_settings base/internal/check base/internal/secret_file base/internal/uuid_source

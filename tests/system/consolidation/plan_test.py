@@ -103,6 +103,18 @@ class PlanTest(TablesCase):
         self.source("drift", "ALTER TABLE a ALTER at TYPE time, ADD more text")
         self.assert_refused(connector, "Only the plan has public.a.at time(3)", "Only the source has public.a.more")
 
+    def test_connector_has_the_settings_that_every_capture_needs(self):
+        source = self.source("needed", "CREATE TABLE a (id int PRIMARY KEY)")
+        self.tables.write_plan(source)
+        self.source("needed", self.tables.run("sql"))
+        printed = json.loads(self.tables.run("connector", "--sources=uk", f"--from={source}"))
+        root = pathlib.Path(__file__).parents[3]
+        manual = (root / "docs/guides/change-data-capture.md").read_text()
+        sample = json.loads((root / "packaging/connector/connector.json").read_text())
+        needed = {name: value for name, value in sample.items() if f"\n| `{name}` | `{value}` |" in manual}
+        self.assertIn("transforms", needed)
+        self.assertEqual({name: printed.get(name) for name in needed}, needed)
+
     def test_wrong_deployments_and_plans_are_refused(self):
         self.assert_refused([], "the file is missing")
         self.tables.write_plan(self.source("plain", "CREATE TABLE a (id int PRIMARY KEY)"))

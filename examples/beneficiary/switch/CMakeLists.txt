@@ -56,7 +56,6 @@ target_link_libraries(beneficiary-switch
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(beneficiary_switch_test
     SOURCES
-      ../compat/tests/django_query_test.cc
       daybook_watch.cc
       diagnosis.cc
       health_watch.cc
@@ -65,6 +64,7 @@ if(DAYBOOK_BUILD_TESTS)
       tests/comparison_test.cc
       tests/daybook_watch_test.cc
       tests/diagnosis_test.cc
+      tests/django_query_test.cc
       tests/evidence_test.cc
       tests/masking_test.cc
       tests/mode_table_test.cc

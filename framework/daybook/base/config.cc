@@ -18,6 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/config_file.h"
 #include "daybook/base/internal/embedding.h"
 #include "daybook/base/internal/text_file.h"
@@ -289,25 +290,19 @@ bool SaysWhereToListen(std::string_view name, const Setting& setting) {
   return setting.group == "Edges" && name.ends_with("_address") && setting.flag->IsOfType<std::string>();
 }
 
-// Names the settings behind the port that `why` could not have: "… address 127.0.0.1:8080: Address already in use".
-std::string PortHint(std::string_view why) {
-  constexpr std::string_view kBefore = "address ";
+// Names the settings behind the port on which a server could not listen.
+std::string PortHint(const absl::Status& why) {
+  const std::string address = internal::ListenAddressOf(why);
+  const std::string_view port = PortOf(address);
+  if (port.empty()) return "";
   std::vector<std::string> names;
-  for (std::size_t at = why.find(kBefore); at != std::string_view::npos; at = why.find(kBefore, at + 1)) {
-    std::string_view address = why.substr(at + kBefore.size());
-    address = address.substr(0, address.find(' '));
-    if (address.ends_with(':')) address.remove_suffix(1);
-    const std::string_view port = PortOf(address);
-    for (const auto& [name, setting] : AllSettings()) {
-      if (port.empty() || !SaysWhereToListen(name, setting)) continue;
-      if (PortOf(setting.flag->CurrentValue()) == port) names.push_back("--" + name);
-    }
-    if (names.empty()) continue;
-    const bool ended = absl::ascii_ispunct(static_cast<unsigned char>(why.back()));
-    return absl::StrCat(ended ? " Port " : ". Port ", ToAbsl(port), " is set by ", absl::StrJoin(names, " and "),
-                        ": choose another port, or stop the program that uses it");
+  for (const auto& [name, setting] : AllSettings()) {
+    if (SaysWhereToListen(name, setting) && PortOf(setting.flag->CurrentValue()) == port) names.push_back("--" + name);
   }
-  return "";
+  if (names.empty()) return "";
+  const bool ended = absl::ascii_ispunct(static_cast<unsigned char>(why.message().back()));
+  return absl::StrCat(ended ? " Port " : ". Port ", ToAbsl(port), " is set by ", absl::StrJoin(names, " and "),
+                      ": choose another port, or stop the program that uses it");
 }
 
 // Several programs of a system have the same default ports.
@@ -408,7 +403,7 @@ std::optional<std::string> SettingText(std::string_view name) {
 
 void SayWhyItEnds(const ConfigOptions& options, const absl::Status& why) {
   const std::string message(why.message());
-  const std::string hint = absl::IsFailedPrecondition(why) ? PortHint(message) : "";
+  const std::string hint = PortHint(why);
   std::fprintf(stderr, "%s: %s%s\n", options.program.c_str(), message.c_str(), hint.c_str());
 }
 

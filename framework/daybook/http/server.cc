@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/budget.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/base/internal/embedding.h"
 #include "daybook/base/log.h"
@@ -106,8 +107,9 @@ struct Server::Impl {
 absl::Status Server::Impl::Listen() {
   boost::system::error_code error;
   const auto failed = [&](std::string_view step) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("HTTP address ", ToText(endpoint), ": ", ToAbsl(step), ": ", error.message()));
+    const std::string wanted = ToText(endpoint);
+    const std::string message = absl::StrCat("HTTP address ", wanted, ": ", ToAbsl(step), ": ", error.message());
+    return daybook::internal::WithListenAddress(absl::FailedPreconditionError(message), wanted);
   };
   acceptor = std::make_unique<Tcp::acceptor>(shards.front()->context());
   pause = std::make_unique<asio::steady_timer>(shards.front()->context());

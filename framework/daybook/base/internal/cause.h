@@ -28,6 +28,14 @@ std::string CauseOf(const absl::Status& status);
 // Adds the cause that this value of errno stands for, if there is one.
 absl::Status WithErrno(absl::Status status, int number);
 
+// Appends `advice` to the message as another sentence. A caller that knows a better remedy can leave it out again.
+absl::Status WithAdvice(const absl::Status& status, std::string_view advice);
+std::string MessageWithoutAdvice(const absl::Status& status);
+
+// Records the address on which a server could not listen. "" stands for none.
+absl::Status WithListenAddress(absl::Status status, std::string_view address);
+std::string ListenAddressOf(const absl::Status& status);
+
 }  // namespace daybook::internal
 
 #endif  // DAYBOOK_BASE_INTERNAL_CAUSE_H_

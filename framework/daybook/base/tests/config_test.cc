@@ -9,6 +9,8 @@
 #include "absl/flags/reflection.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "daybook/base/internal/cause.h"
+#include "daybook/base/status.h"
 #include "daybook/testing/temporary_directory.h"
 
 DAYBOOK_FLAG(std::string, test_address, "Edges", "127.0.0.1:1", "where it listens");
@@ -22,7 +24,6 @@ DAYBOOK_HIDING_LIST(test_omit, "Limits", "what to hide");
 namespace daybook {
 namespace {
 
-using ::testing::ContainsRegex;
 using ::testing::ElementsAre;
 using ::testing::EndsWith;
 using ::testing::HasSubstr;
@@ -260,17 +261,16 @@ TEST_F(ConfigTest, APortThatIsTakenIsNamedWithItsSetting) {
     return ::testing::internal::GetCapturedStderr();
   };
   ASSERT_TRUE(Parse({"--test_address=localhost:8080"}).ok());
-  for (const char* why :
-       {"HTTP address 127.0.0.1:8080: bind: Address already in use",
-        "gRPC address [::1]:8080: is another process using it?", "cannot start: HTTP address 0.0.0.0:8080"}) {
-    EXPECT_THAT(said(absl::FailedPreconditionError(why)),
-                ContainsRegex("[a-z0?]\\.? Port 8080 is set by --test_address: choose"));
+  const auto taken = [](std::string_view address) {
+    return Annotate(internal::WithListenAddress(absl::FailedPreconditionError("in use"), address), "REST");
+  };
+  for (const char* address : {"127.0.0.1:8080", "[::1]:8080"}) {
+    EXPECT_THAT(said(taken(address)), HasSubstr("REST: in use. Port 8080 is set by --test_address: choose"));
   }
-  for (const char* why : {"HTTP address 127.0.0.1:80801: bind", "HTTP address 127.0.0.1:808: bind",
-                          "broker 127.0.0.1:8080", "HTTP address 127.0.0.1:0: bind", "address", "address :"}) {
-    EXPECT_EQ(said(absl::FailedPreconditionError(why)), absl::StrCat("tester: ", why, "\n"));
+  for (const char* address : {"127.0.0.1:80801", "127.0.0.1:808", "127.0.0.1:0", ":", ""}) {
+    EXPECT_EQ(said(taken(address)), "tester: REST: in use\n");
   }
-  EXPECT_THAT(said(absl::InvalidArgumentError("HTTP address x:8080: expected IP:PORT")), Not(HasSubstr("choose")));
+  EXPECT_THAT(said(absl::FailedPreconditionError("peer address x:8080: refused")), Not(HasSubstr("choose")));
 }
 
 TEST_F(ConfigTest, ASettingCanBeAskedForByName) {

@@ -16,6 +16,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/forwarding/internal/folder_service.h"
@@ -235,7 +236,7 @@ class Service final : public v1::Forwarding::WithCallbackMethod_Execute<
     for (const ReplicaState& copy : served_.options.copies()) {
       v1::Copies::Copy& told = *answer.add_copies();
       told.set_lag(copy.lag);
-      told.set_error(std::string(copy.health.message()));
+      told.set_error(daybook::internal::MessageWithoutAdvice(copy.health));
       told.set_kind(static_cast<v1::Copies::Copy::Kind>(copy.kind));
     }
     answer.set_protocol(kProtocol);

@@ -19,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/budget.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/base/internal/trace.h"
 #include "daybook/base/internal/trace_context.h"
@@ -269,8 +270,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(ServerOptions options, std
   DAYBOOK_ASSIGN_OR_RETURN(impl->credentials, MakeCredentials(impl->options.tls));
   const std::string& address = impl->options.address;
   if (const absl::Status bound = impl->listener.Bind(address.substr(0, address.rfind(':')), port); !bound.ok()) {
-    return absl::FailedPreconditionError(absl::StrCat("gRPC address ", address, ": cannot listen there (",
-                                                      bound.message(), "); is another process using it?"));
+    const std::string message = absl::StrCat("gRPC address ", address, ": cannot listen there (", bound.message(),
+                                             "); is another process using it?");
+    return daybook::internal::WithListenAddress(absl::FailedPreconditionError(message), address);
   }
   DAYBOOK_RETURN_IF_ERROR(impl->Serve(services));
   return std::unique_ptr<Server>(new Server(std::move(impl)));

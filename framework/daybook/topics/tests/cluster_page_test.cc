@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/reason.h"
 #include "daybook/http/server.h"
 #include "daybook/http/testing/client.h"
@@ -50,6 +51,12 @@ TEST(ClusterReportTest, AFewRecordsBehindIsWell) {
   EXPECT_EQ(report.partitions[1].lag, 5u);
   EXPECT_EQ(report.partitions[0].state, "This instance is its leader.");
   EXPECT_EQ(report.partitions[1].state, "The local replica is up to date.");
+}
+
+TEST(ClusterReportTest, ADamagedReplicaIsDescribedWithoutTheStoresAdvice) {
+  ClusterView view = Healthy();
+  view.partitions[1].damage = daybook::internal::WithAdvice(absl::DataLossError("bad block"), "Restore a backup");
+  EXPECT_THAT(ReportOn(view).summary, HasSubstr("is damaged here: bad block. Check the disk."));
 }
 
 TEST(ClusterReportTest, ALeaderThatDoesNotAnswerIsNoLeader) {

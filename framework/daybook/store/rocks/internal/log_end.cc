@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/committed_mark.h"
@@ -74,13 +75,15 @@ absl::StatusOr<CommitRow> LastBatch(rocksdb::DB& db, rocksdb::ColumnFamilyHandle
 
 absl::Status CheckLogEnd(const CommitRow& last, Position end, std::uint64_t acknowledged) {
   if (last.last != end) {
-    return absl::DataLossError(absl::StrCat("batch ", last.number, " ended the log at position ", last.last.value(),
-                                            ", but its last page ends at ", end.value(), ". Restore a backup"));
+    const std::string finding = absl::StrCat("batch ", last.number, " ended the log at position ", last.last.value(),
+                                             ", but its last page ends at ", end.value());
+    return daybook::internal::WithAdvice(absl::DataLossError(finding), "Restore a backup");
   }
   if (last.number >= acknowledged) return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat("batch ", acknowledged, " was acknowledged (", CommittedMark::kFileName,
-                                          "), but the write-ahead log ends with batch ", last.number,
-                                          ": the files *.log are damaged or were truncated. Restore a backup"));
+  const std::string finding = absl::StrCat("batch ", acknowledged, " was acknowledged (", CommittedMark::kFileName,
+                                           "), but the write-ahead log ends with batch ", last.number,
+                                           ": the files *.log are damaged or were truncated");
+  return daybook::internal::WithAdvice(absl::DataLossError(finding), "Restore a backup");
 }
 
 absl::Status ReadLogEnd(const OpenDatabase& opened, const std::string& path, StoredEnd& found) {

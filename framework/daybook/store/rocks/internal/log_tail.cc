@@ -13,6 +13,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/store/rocks/internal/families.h"
@@ -151,9 +152,11 @@ absl::Status InspectLogs(const std::shared_ptr<rocksdb::FileSystem>& file_system
   DAYBOOK_ASSIGN_OR_RETURN(damage, FindDamage(*file_system, path, numbers, OldestNeededLog(file_system, path)));
   if (!damage.found()) return absl::OkStatus();
   if (damage.acknowledged()) {
-    return absl::DataLossError(absl::StrCat(damage.file(), ": damaged at byte ", damage.offset(),
-                                            ", and an acknowledged batch is lost with it. Restore a backup into a "
-                                            "new directory, and keep this one: it may have later changes"));
+    const std::string finding = absl::StrCat(damage.file(), ": damaged at byte ", damage.offset(),
+                                             ", and an acknowledged batch is lost with it");
+    return daybook::internal::WithAdvice(
+        absl::DataLossError(finding),
+        "Restore a backup into a new directory, and keep this one: it may have later changes");
   }
   Log(LogLevel::kWarning, "the write-ahead log ends with an incomplete write, which is dropped",
       {{"file", damage.file()}, {"offset", static_cast<std::int64_t>(damage.offset())}});

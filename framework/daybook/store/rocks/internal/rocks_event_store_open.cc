@@ -63,7 +63,7 @@ absl::StatusOr<std::unique_ptr<RocksEventStore>> RocksEventStore::OpenOnce(
   absl::Status status = store->OpenDatabaseFiles();
   if (status.ok()) status = Annotate(store->Recover(), options.path);
   if (status.ok()) return store;
-  return IsDamage(status) ? absl::DataLossError(status.message()) : status;
+  return IsDamage(status) && !absl::IsDataLoss(status) ? absl::DataLossError(status.message()) : status;
 }
 
 absl::Status RocksEventStore::OpenDatabaseFiles() {

@@ -9,6 +9,7 @@
 #include <iterator>
 #include <thread>
 
+#include "daybook/base/internal/cause.h"
 #include "daybook/store/rocks/internal/format.h"
 #include "daybook/store/rocks/internal/rocks_event_store_impl.h"
 #include "daybook/testing/fake_clock.h"
@@ -310,6 +311,7 @@ TEST_F(RocksEventStoreTest, AMissingCurrentFileIsDataLossAndNotANewStore) {
   const absl::Status status = Open();
   EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss) << status;
   EXPECT_TRUE(Says(status, "CURRENT")) << status;
+  EXPECT_EQ(daybook::internal::MessageWithoutAdvice(status) + ". Restore a backup", status.message());
 }
 
 TEST_F(RocksEventStoreTest, ExpiredOutcomesAreRemovedByTheInjectedClock) {

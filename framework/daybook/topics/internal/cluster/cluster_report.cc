@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/reason.h"
 
 namespace daybook::topics {
@@ -73,16 +74,14 @@ Partition Describe(const PartitionState& known, const ClusterView& view) {
 // "1 partition", "3 partitions".
 std::string Partitions(std::size_t count) { return absl::StrCat(count, count == 1 ? " partition" : " partitions"); }
 
-// A store's advice is for a service that has no other replica.
-absl::string_view WithoutAdvice(const absl::Status& error) {
-  return error.message().substr(0, error.message().find(". Restore a backup"));
-}
-
+// Leaves out the store's advice, which is for a service that has no other replica.
 std::string DescribeDamage(const PartitionState& known, const ClusterView& view) {
-  const std::string finding = absl::StrCat("The replica of partition ", known.partition.value(),
-                                           " is damaged here: ", WithoutAdvice(known.damage), ". Check the disk. ");
+  using daybook::internal::MessageWithoutAdvice;
+  const std::string finding =
+      absl::StrCat("The replica of partition ", known.partition.value(),
+                   " is damaged here: ", MessageWithoutAdvice(known.damage), ". Check the disk. ");
   if (!view.move_error.ok())
-    return absl::StrCat(finding, "There is no replacement yet for ", WithoutAdvice(view.move_error), ".");
+    return absl::StrCat(finding, "There is no replacement yet for ", MessageWithoutAdvice(view.move_error), ".");
   return absl::StrCat(finding, "It is being replaced",
                       view.wanted_replicas == 0 ? ", which ends with a restart." : ".");
 }
@@ -139,7 +138,7 @@ std::string FindTroubleElsewhere(const ClusterView& view) {
       if (copy.health.ok()) continue;
       return absl::StrCat("The instance at ", address,
                           " has a stopped replica, or a damaged one. Its /cluster has the next step. The error: ",
-                          WithoutAdvice(copy.health));
+                          copy.health.message());
     }
   }
   for (const auto& [address, copies] : view.others) {

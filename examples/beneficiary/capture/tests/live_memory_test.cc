@@ -393,6 +393,7 @@ TEST_F(LiveGatewayTest, ADeletedPieceOfATopicStopsItByNameAndTheAdviceHelps) {
   ASSERT_TRUE(Eventually([&] { return gateway.IsStopped(); }));
   EXPECT_EQ(ReasonOf(ErrorOf(gateway)), "OFFSET_OUT_OF_RANGE");
   EXPECT_THAT(std::string(ErrorOf(gateway).message()), HasSubstr("--forget_positions"));
+  EXPECT_THAT(std::string(ErrorOf(gateway).message()), HasSubstr(". Changes may be missing"));
   EXPECT_FALSE(gateway->Readiness().ok());
   gateway.options().forget_positions = {topic};
   ASSERT_EQ(gateway.Start(), absl::OkStatus());

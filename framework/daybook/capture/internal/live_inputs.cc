@@ -4,9 +4,9 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/config.h"
+#include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
@@ -49,23 +49,18 @@ absl::Status CheckSource(const Database& database, store::KeyValue& rows, const 
 }
 
 constexpr std::string_view kAdviceForChanges =
-    ". Changes may be missing. Let the connector take a snapshot of the table, then start the gateway once with "
+    "Changes may be missing. Let the connector take a snapshot of the table, then start the gateway once with "
     "--forget_positions=TOPIC. It reads the topic from its first record. Rows that have not changed cause no command";
 constexpr std::string_view kAdviceForOutput =
-    ". The gateways read back their own commands from it. Once the topic exists, start every gateway once with "
+    "The gateways read back their own output from it. Once the topic exists, start every gateway once with "
     "--forget_positions=TOPIC. If commands were deleted before they were executed, see "
     "docs/operate/kafka.md";
 
-// What an operator can do about an error of the consumer. Its message begins with the topic's name.
-absl::Status WithAdvice(const Database& database, const absl::Status& status) {
+// Adds `advice` to a consumer's error if it cannot continue from its position.
+absl::Status AdviseOnLostPosition(const absl::Status& status, std::string_view advice) {
   const std::string reason = ReasonOf(status);
   if (reason != "OFFSET_OUT_OF_RANGE" && reason != "TOPIC_RECREATED" && reason != "PARTITION_GONE") return status;
-  const auto& topics = database.command_topics;
-  const bool is_output = std::any_of(topics.begin(), topics.end(),
-                                     [&](const auto& one) { return absl::StartsWith(status.message(), one.second); });
-  absl::Status advised(status.code(),
-                       absl::StrCat(status.message(), ToAbsl(is_output ? kAdviceForOutput : kAdviceForChanges)));
-  return WithReason(std::move(advised), reason);
+  return daybook::internal::WithAdvice(status, advice);
 }
 
 }  // namespace
@@ -232,7 +227,8 @@ absl::Status LiveInputs::AssignTopics(bus::Consumer& consumer, bool changes, con
   for (const bus::Start& start : all) {
     if (is_its(routes_.find(start.partition.topic)->second)) starts.push_back(start);
   }
-  return WithAdvice(database(), consumer.AssignTopics(std::move(topics), starts, timeout));
+  return AdviseOnLostPosition(consumer.AssignTopics(std::move(topics), starts, timeout),
+                              changes ? kAdviceForChanges : kAdviceForOutput);
 }
 
 absl::Status LiveInputs::Assign(absl::Duration timeout) {
@@ -347,7 +343,9 @@ absl::Status LiveInputs::CheckSnapshot(Lane& lane) {
 
 absl::StatusOr<bus::RecordBatch> LiveInputs::Poll(bus::Consumer& consumer, absl::Duration timeout) {
   absl::StatusOr<bus::RecordBatch> batch = consumer.Poll({.timeout = timeout});
-  if (!batch.ok()) return WithAdvice(database(), batch.status());
+  if (!batch.ok()) {
+    return AdviseOnLostPosition(batch.status(), &consumer == output_.get() ? kAdviceForOutput : kAdviceForChanges);
+  }
   for (const bus::Record& record : batch->records()) DAYBOOK_RETURN_IF_ERROR(Sort(record, record));
   return batch;
 }
@@ -360,7 +358,7 @@ absl::StatusOr<bus::RecordBatch> LiveInputs::PollChanges(absl::Duration timeout)
   if (avro_ == nullptr) return Poll(*changes_, timeout);
   if (held_.empty()) {
     absl::StatusOr<bus::RecordBatch> polled = changes_->Poll({.timeout = timeout});
-    if (!polled.ok()) return WithAdvice(database(), polled.status());
+    if (!polled.ok()) return AdviseOnLostPosition(polled.status(), kAdviceForChanges);
     held_ = *std::move(polled);
   }
   if (!avro_->FetchSchemas(held_, timeout)) return bus::RecordBatch();

@@ -3,7 +3,6 @@
 
 #include <atomic>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/api.h"
 #include "daybook/app/app.h"
@@ -59,8 +58,7 @@ absl::Status ReadSettingsWithoutFlags(const App& app, const app::Settings& setti
 
 // The messages that Embed shares with Main name flags.
 absl::Status WithOptionsHint(const absl::Status& status) {
-  if (!absl::StrContains(status.message(), "--")) return status;
-  return Annotate(status, "an embedded app takes the following flags from EmbedOptions, or an extension's options");
+  return Annotate(status, "cannot start the embedded app, whose flags are in EmbedOptions or an extension's options");
 }
 
 // Typed calls state their caller's rights, so the headers are required only by a listener.

@@ -274,6 +274,7 @@ TEST_F(ListenTest, ASourceWithOtherPartitionsNeedsATimeToResume) {
   const std::string time = FormatTimestamp(Clock::System().Now());
   tabs_.Order("a", 3);
   accounts_.Await("/readyz?verbose", "LOG_REPLACED");
+  accounts_.Await("/readyz?verbose", "and the log has 2)");  // the source's advice is left out
   EXPECT_EQ(accounts_.Send("POST", "/listeners/tabs:resume").status, 200);
   accounts_.Await("/readyz?verbose", "needs ?after=TIME");
   EXPECT_EQ(accounts_.Send("POST", "/listeners/tabs:resume?after=2999-01-01T00:00:00Z").status, 400);

@@ -91,7 +91,7 @@ Account::Decision Account::Decide(const State& state, const v1::Open& command, c
   const std::string_view currency = key.substr(std::min(key.rfind('.'), key.size() - 1) + 1);
   // An existing account can still be changed after its currency was withdrawn.
   const bool is_current = DecimalsOf(currency).has_value();
-  const std::optional<std::string> why = WhyNotPayable(WrittenDecimals(command.net_debit_cap()), currency);
+  const std::optional<std::string> why = WhyNotPayable(SignificantDecimals(command.net_debit_cap()), currency);
   if (is_current && why) {
     reject.message = *why;
     reject.violations.push_back({"/net_debit_cap", "NOT_AN_AMOUNT", "has more decimals than its currency"});

@@ -31,11 +31,11 @@ std::optional<std::int64_t> ParseAmount(std::string_view text) {
   return amount;
 }
 
-int WrittenDecimals(std::string_view text) {
+int SignificantDecimals(std::string_view text) {
   const std::size_t point = text.find('.');
   if (point == std::string_view::npos) return 0;
   const auto is_digits = [](std::string_view part) { return std::ranges::all_of(part, absl::ascii_isdigit); };
-  const std::string_view decimals = text.substr(point + 1);
+  const std::string_view decimals = text.substr(point + 1, text.find_last_not_of('0') - point);
   return is_digits(text.substr(0, point)) && is_digits(decimals) ? static_cast<int>(decimals.size()) : 0;
 }
 

@@ -12,9 +12,9 @@ namespace transfers {
 // zeros and at most four decimals.
 std::optional<std::int64_t> ParseAmount(std::string_view text);
 
-// Returns how many decimals are written, so 2 for "1.10". Text that is not a decimal number has none.
-int WrittenDecimals(std::string_view text);
-// Returns how many decimals an amount in ten-thousandths needs, so 1 for 11000.
+// These count the decimals without trailing zeros, so 1 for "1.10", and for 11000 ten-thousandths. Text that is not a
+// decimal number has none.
+int SignificantDecimals(std::string_view text);
 int SignificantDecimals(std::int64_t amount);
 
 // Conditions and fulfilments are 32 bytes in base64url. nullopt: the text is not.

@@ -129,7 +129,7 @@ v1::Prepare RequestReader::ReadPrepare() {
   // PostgreSQL could not store it in the ledger.
   Check(body.payee_fsp().find('\0') == std::string::npos, "/payeeFsp", kHasNul);
   Check(body.amount().currency().find('\0') == std::string::npos, "/amount/currency", kHasNul);
-  CheckAmount(body.amount(), amount, command);
+  if (amount == 0) RefuseAmount(body.amount());
   Require(packet, "/ilpPacket", packet.size() <= kIlpPacketBytesMax && HasOnly(packet, "-_="),
           "is not base64url of at most 32768 characters");
   Require(body.condition(), "/condition", ParseBytes32(body.condition()).has_value(), kNotBytes32);
@@ -242,16 +242,10 @@ void RequestReader::Require(const std::string& value, const char* element, bool 
   Check(is_valid, element, detail);
 }
 
-// A stored transfer may break its currency's rules, and must stay repeatable. So only a new one gets that fault.
-void RequestReader::CheckAmount(const v1::TransferRequest::Money& money, std::int64_t amount, v1::Prepare& command) {
-  const std::optional<std::string> why = WhyNotPayable(WrittenDecimals(money.amount()), money.currency());
-  if (amount == 0) {
-    const std::string detail = why ? "is not valid. " + *why : "is not an amount like 1.11";
-    Require(money.amount(), "/amount/amount", false, detail.c_str());
-  } else if (why) {
-    command.mutable_fault_if_new()->set_code(Error::MALFORMED);
-    command.mutable_fault_if_new()->set_description(*why);
-  }
+void RequestReader::RefuseAmount(const v1::TransferRequest::Money& money) {
+  const std::optional<std::string> why = WhyNotPayable(SignificantDecimals(money.amount()), money.currency());
+  const std::string detail = why ? "is not valid. " + *why : "is not an amount like 1.11";
+  Require(money.amount(), "/amount/amount", false, detail.c_str());
 }
 
 void RequestReader::CheckExtensions(const v1::Extensions& extensions) {

@@ -1,7 +1,6 @@
 #ifndef DAYBOOK_TRANSFERS_REQUESTS_H_
 #define DAYBOOK_TRANSFERS_REQUESTS_H_
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -54,8 +53,7 @@ class RequestReader {
   std::string HeaderOf(std::string_view name) const;
   void Check(bool is_valid, const char* element, const char* detail);
   void Require(const std::string& value, const char* element, bool is_valid = true, const char* detail = "");
-  // `amount` is the parsed text, or 0 if that is not valid.
-  void CheckAmount(const v1::TransferRequest::Money& money, std::int64_t amount, v1::Prepare& command);
+  void RefuseAmount(const v1::TransferRequest::Money& money);
   void CheckExtensions(const v1::Extensions& extensions);
   std::string ForwardedHeaders();
 

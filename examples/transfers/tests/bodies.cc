@@ -47,14 +47,6 @@ const std::string& HttpDate() {
   return text;
 }
 
-// FSPIOP allows no trailing zeros.
-std::string AmountText(std::int64_t amount) {
-  std::string text = absl::StrCat(amount / 10'000, ".", absl::Dec(amount % 10'000, absl::kZeroPad4));
-  while (text.ends_with('0')) text.pop_back();
-  if (text.ends_with('.')) text.pop_back();
-  return text;
-}
-
 }  // namespace
 
 std::string IdOf(const Mix& mix, std::size_t number) {
@@ -108,9 +100,9 @@ std::string RequestBody(const Mix& mix, std::size_t number, const Plan& plan, co
   const std::string packet =
       absl::WebSafeBase64Escape(RandomBytes(mix, number, Use::kPacket, mix.packet_characters * 3 / 4));
   return absl::StrCat(kRequestStart, IdOf(mix, number), R"(","payerFsp":")", BankName(plan.payer), R"(","payeeFsp":")",
-                      BankName(plan.payee), R"(","amount":{"currency":"USD","amount":")", AmountText(plan.amount),
-                      R"("},"ilpPacket":")", packet, R"(","condition":")", ConditionOf(mix, number),
-                      R"(","expiration":")", expiration, R"("})");
+                      BankName(plan.payee), R"(","amount":{"currency":"USD","amount":")", plan.amount / 10'000, ".",
+                      absl::Dec(plan.amount % 10'000, absl::kZeroPad4), R"("},"ilpPacket":")", packet,
+                      R"(","condition":")", ConditionOf(mix, number), R"(","expiration":")", expiration, R"("})");
 }
 
 std::string AnswerBody(const Plan& plan, const std::string& fulfilment, const std::string& completed) {

@@ -229,7 +229,7 @@ TEST(AccountSpec, OpensWithAnAmountAndAnAddress) {
 TEST(AccountSpec, EveryCapMustFitTheCurrency) {
   v1::Open open;
   open.set_endpoint("127.0.0.1:9001");
-  for (const char* const cap : {"1000.5", "1000.0", "1000.00001"}) {
+  for (const char* const cap : {"1000.5", "1000.50", "1000.00001"}) {
     open.set_net_debit_cap(cap);
     AccountSpec()
         .On("alpha.JPY")
@@ -237,7 +237,7 @@ TEST(AccountSpec, EveryCapMustFitTheCurrency) {
         .When(open)
         .ThenRejected(Code::kInvalidArgument, "ACCOUNT_NOT_VALID", {"/net_debit_cap"});
   }
-  open.set_net_debit_cap("1000");
+  open.set_net_debit_cap("1000.00");
   AccountSpec().On("alpha.JPY").Given(Opened(10'005'000)).When(open).Then(Opened(10'000'000));
 }
 

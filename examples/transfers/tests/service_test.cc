@@ -348,8 +348,8 @@ TEST_P(TransfersTest, TheRefusalOfAnAmountOrACapNamesTheRule) {
   for (const auto& [amount, currency, rule] : {std::array{"1.00001", "KWD", "KWD has 3"},
                                                {"1.0001", "KWD", "KWD has 3"},
                                                {"1.5", "JPY", "JPY has 0"},
-                                               {"1.0", "JPY", "JPY has 0"},
-                                               {"1.110", "USD", "USD has 2"},
+                                               {"1.10", "JPY", "JPY has 0"},
+                                               {"1.111", "USD", "USD has 2"},
                                                {"1", "usd", "upper case"},
                                                {"1", "EUO", "ISO 4217"}}) {
     EXPECT_EQ(Post(absl::StrReplaceAll(RequestOf("t1"), {{"1.11", amount}, {"USD", currency}})), 400) << amount;
@@ -360,7 +360,7 @@ TEST_P(TransfersTest, TheRefusalOfAnAmountOrACapNamesTheRule) {
     EXPECT_EQ(reply->status, 422) << amount << " " << currency;
     EXPECT_THAT(reply->body, HasSubstr(rule));
   }
-  EXPECT_EQ(Prepare("t2", "1.10"), 202) << last_;
+  EXPECT_EQ(Prepare("t2", "1.1000"), 202) << last_;
 }
 
 TEST_P(TransfersTest, AStoredTransferCanBeRepeatedWithSurplusZeros) {

@@ -135,7 +135,7 @@ class AdapterTest(unittest.TestCase):
                          400)
         for sender, body in (("beta", valid), ("b" * 9000, valid), ("alpha", request_of("r2")), ("alpha", b""),
                              ("alpha", request_of("r1", "-1")), ("alpha", b'{"\xff":"\xc3"}'),
-                             ("alpha", request_of("r1", "1.110")), ("alpha", request_of("r1", "1.00001")),
+                             ("alpha", request_of("r1", "1.111")), ("alpha", request_of("r1", "1.00001")),
                              ("b" * 1_100_000, valid)):
             self.ask("Prepare", "r1", sender, body, "Rejected 3101")
         self.ask("Prepare", "r1", "alpha", valid, "Changed RESERVED")

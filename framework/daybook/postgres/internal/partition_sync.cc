@@ -101,9 +101,10 @@ absl::Status PartitionSync::AwaitReplica() {
 
 absl::Status PartitionSync::CheckHistory(const Checkpoint& stored) const {
   DAYBOOK_RETURN_IF_ERROR(model_.engine.conflict());
-  if (!has_log())
-    return stored.error.starts_with("HISTORY_CONFLICT") ? absl::FailedPreconditionError(stored.error)
-                                                        : absl::OkStatus();
+  if (!has_log()) {
+    return HasStoredReason(stored.error, "HISTORY_CONFLICT") ? absl::FailedPreconditionError(stored.error)
+                                                             : absl::OkStatus();
+  }
   DAYBOOK_ASSIGN_OR_RETURN(const Lineage lineage, store::internal::LineageOf(log(), stored.mark));
   if (lineage == Lineage::kContinues) return absl::OkStatus();
   if (lineage == Lineage::kBehind && !leads()) return absl::UnavailableError("this replica is behind the tables");
@@ -170,7 +171,7 @@ absl::Status PartitionSync::CurrentError() const {
   if (leads()) return failure_;
   // A conflict may have been reported by a stranger to this log, so a process that can check for itself ignores it.
   const std::string& reported = writer_.checkpoint().error;
-  if (reported.empty() || (has_log() && reported.starts_with("HISTORY_CONFLICT"))) return absl::OkStatus();
+  if (reported.empty() || (has_log() && HasStoredReason(reported, "HISTORY_CONFLICT"))) return absl::OkStatus();
   return absl::FailedPreconditionError(reported);
 }
 

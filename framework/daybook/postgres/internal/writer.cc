@@ -35,6 +35,10 @@ std::string StorableText(const absl::Status& error) {
   return ReplaceInvalidUtf8(text);
 }
 
+bool HasStoredReason(std::string_view stored, std::string_view reason) {
+  return stored.substr(0, stored.find(": ")) == reason;
+}
+
 store::EventStore& Writer::log() const { return app::internal::EngineCore::Of(model_.engine).raw_log(partition_); }
 
 bool Writer::IsParked(Position position) const {

@@ -8,6 +8,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -124,6 +125,8 @@ class Writer {
 
 // Returns an error's reason and message in a form that a text column accepts.
 std::string StorableText(const absl::Status& error);
+// Whether `stored` is the StorableText of an error with this reason.
+bool HasStoredReason(std::string_view stored, std::string_view reason);
 
 // Visits the events from `first` to the end of that command.
 absl::Status VisitCommand(store::EventStore& log, Position first,

@@ -34,8 +34,8 @@ function(daybook_random_plans name)
   daybook_random_test(${name} ${files})
 endfunction()
 
-daybook_random_plans(plans continuous-backup copies cluster failing-disk kills labels query-service-rebuild
-                     refused-records restore sweeps topics)
+daybook_random_plans(plans continuous-backup copies cluster failing-disk kills labels late-database
+                     query-service-rebuild refused-records restore sweeps topics)
 daybook_random_plans(mistakes cluster-mistakes topic-mistakes old-files wrong-files access-mistakes
                      repository-mishaps)
 set(short_plan ${CMAKE_CURRENT_SOURCE_DIR}/plans/query-service-rebuild.json)
@@ -43,3 +43,6 @@ daybook_random_test(finds_duplicates ${short_plan} --seeded-bug=dedup_unchecked_
 set_tests_properties(random.finds_duplicates PROPERTIES PASS_REGULAR_EXPRESSION "rule 1, duplicate")
 daybook_random_test(finds_wrong_indexes ${short_plan} --seeded-bug=sort_entries_stay)
 set_tests_properties(random.finds_wrong_indexes PROPERTIES PASS_REGULAR_EXPRESSION "rule 2, ")
+daybook_random_test(finds_stale_tables ${CMAKE_CURRENT_SOURCE_DIR}/plans/new-statements.json
+                    --seeded-bug=statements_uncompared)
+set_tests_properties(random.finds_stale_tables PROPERTIES PASS_REGULAR_EXPRESSION "rule 9, stale_table")

@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable
 
 from stack.base import Problem
-from tests.system.random import final
+from tests.system.random import final, table_release
 from tests.system.random.access_mistakes import AccessMistakes
 from tests.system.random.backups import FORGOTTEN_VERSION, Backups
 from tests.system.random.continuous_backup import ContinuousBackup
@@ -23,6 +23,7 @@ from tests.system.random.plan import (
     RELEASES,
     REPOSITORY_MISHAPS,
     REPOSITORY_RESTORES,
+    TABLE_RELEASES,
     WRONG_FILES,
     Round,
 )
@@ -33,7 +34,7 @@ from tests.system.random.workload import VICTIM
 
 # These wait until everything works again. All other actions begin during their round's faults.
 AFTER_RECOVERY = ("restore", "restore_database", "damage_replica", "sweep", "migrate_log", "late_retry",
-                  *REPOSITORY_RESTORES, *REPOSITORY_MISHAPS, *MISTAKES)
+                  *REPOSITORY_RESTORES, *REPOSITORY_MISHAPS, *MISTAKES, *TABLE_RELEASES)
 
 
 class Operator:
@@ -51,7 +52,9 @@ class Operator:
     def perform(self, action: str, target: int) -> None:
         self.report.note(f"ACTION {action}")
         self.report.tags.add(action)
-        if action in RELEASES:
+        if action in TABLE_RELEASES:
+            table_release.perform(self.workload, action)
+        elif action in RELEASES:
             self._release(action)
         elif action in WRONG_FILES:
             source, place = action.split("_")

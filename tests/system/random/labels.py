@@ -15,7 +15,8 @@ FOLDERS = ("a", "a/", "a/b", "a\x102Fb", "a%2Fb", "a0", "", "\0a", "\x1000a", "Ã
 NAMES = ("b", "/b", "b/c", "c", "", "..")
 KINDS = ("even", "odd")  # a row's type, by its number of entries
 # The weights that each release counts. No release counts a probe, so it looks up a tag without changing it.
-WEIGHTS = {"wider_filter": range(1, 5), "narrower_filter": range(3, 5), "rare_filter": range(2, 4)}
+WEIGHTS = {"wider_filter": range(1, 5), "narrower_filter": range(3, 5), "rare_filter": range(2, 4),
+           "new_statements": range(1, 5), "late_database": range(3, 5)}
 PROBE_WEIGHT, RARE_WEIGHT = 0, 4
 RARE_FOLDER = "rare"
 READABLE = (*(folder for folder in FOLDERS if "\0" not in folder), RARE_FOLDER)  # a URL cannot have a zero byte

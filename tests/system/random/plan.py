@@ -34,7 +34,11 @@ FAULTS = {
 }
 # These change which labels On, TagsOf and a statement count, without a new name or version.
 FILTERS = dict.fromkeys(("wider_filter", "narrower_filter", "rare_filter"), "labels")
-RELEASES = FILTERS | {"new_fold": "", "forgotten_fold": "", "new_placement": "partitions", "new_command_name": "outbox"}
+# These do so too, but replace all processes at once. With the second, PostgreSQL is down until they are ready.
+TABLE_RELEASES = dict.fromkeys(("new_statements", "late_database"), "labels_and_postgres")
+RELEASES = FILTERS | TABLE_RELEASES | {
+    "new_fold": "", "forgotten_fold": "", "new_placement": "partitions", "new_command_name": "outbox",
+}
 # A part of a data directory is rolled back, deleted, or taken from another installation. "folders" means the log and
 # the read models, and "volume" includes the files beside them.
 WRONG_FILES = {
@@ -100,6 +104,8 @@ class Plan:
             tags.add("single_log")
         if {"listener", "topics"} <= tags:
             tags.add("listener_and_topics")
+        if {"labels", "postgres"} <= tags:
+            tags.add("labels_and_postgres")
         return frozenset(tags)
 
     def has(self, tag: str) -> bool:
@@ -118,6 +124,7 @@ class Plan:
         meanings["single_publisher"] = "topics, with alone or queries"
         meanings["single_log"] = "alone or queries, without partitions"
         meanings["listener_and_topics"] = "listener and topics"
+        meanings["labels_and_postgres"] = "labels and postgres"
         return [f"{name} (needs {meanings.get(needs[name], needs[name])})" for name in sorted(impossible)]
 
     def __str__(self) -> str:
@@ -128,7 +135,7 @@ class Plan:
 def weight(name: str, needed: str) -> float:
     """Costly deployments prefer what only they can test. The many mistakes must not crowd out the other actions."""
     is_preferred = needed in ("replicated", "copies", "repairs", "single_publisher", "few_files") or name == "kill"
-    is_preferred = is_preferred or name in REPOSITORY_RESTORES | REPOSITORY_MISHAPS
+    is_preferred = is_preferred or name in REPOSITORY_RESTORES | REPOSITORY_MISHAPS | TABLE_RELEASES
     return (3 if is_preferred else 1) * (0.3 if name in MISTAKES else 1)
 
 

@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/seeded_bugs.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
@@ -33,7 +34,8 @@ absl::Status Model::Prepare(Connection& database) {
   has_served_ = has_served_ || !difference_;
   rows_ = Rows::kUnchecked;
   // Another build may have written since the last session or term.
-  has_uncompared_statements_ = translator_->has_own_statements();
+  has_uncompared_statements_ =
+      translator_->has_own_statements() && !daybook::internal::SeededBug("statements_uncompared");
   is_prepared_ = true;
   versions_due_ = absl::ZeroDuration();
   checkpoints_due_ = absl::ZeroDuration();

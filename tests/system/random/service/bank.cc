@@ -171,6 +171,12 @@ absl::StatusOr<v1::WalletState> ReadTable(const v1::TableRequest& request, daybo
   return row;
 }
 
+absl::StatusOr<v1::Labelled> ReadLabelled(const v1::LabelledRequest&, daybook::postgres::Reader& sql) {
+  v1::Labelled all;
+  DAYBOOK_RETURN_IF_ERROR(sql.SelectOne(all, "SELECT coalesce(string_agg(entry, ' '), '') AS entries FROM labelled"));
+  return all;
+}
+
 daybook::rules::CallerRule Own() { return daybook::rules::Role("staff") || daybook::rules::CallerIs("owner"); }
 
 void Restrict(daybook::App& route) {
@@ -210,6 +216,8 @@ void AddReads(daybook::App& app) {
     app.ProjectTo<Mailing, W>(database);
     app.Query<Tables<W>, v1::TableRequest, v1::WalletState>("/tables/{id}", database.Read<Tables<W>>(&ReadTable));
     app.Needs("staff");
+    app.Query<Mailing, v1::LabelledRequest, v1::Labelled>("/labelled", database.Read<Mailing>(&ReadLabelled));
+    app.Shared().Needs("staff");
   }
   app.With(daybook::subscriptions::ServeWith({.roles = {"staff"}}));
 }

@@ -30,9 +30,11 @@ inline bool ForgetsVersion() {
   return forgets;
 }
 
-// The filter of labels in On, TagsOf and a statement. Three releases change it without a new name or version.
+// The filter of labels in On, TagsOf and a statement. Some releases change it without a new name or version.
 inline bool Counts(const v1::Posted& event) {
-  static const std::uint32_t weight_min = Has("wider_filter") ? 1 : Has("narrower_filter") ? 3 : 2;
+  static const bool is_wider = Has("wider_filter") || Has("new_statements");
+  static const bool is_narrower = Has("narrower_filter") || Has("late_database");
+  static const std::uint32_t weight_min = is_wider ? 1 : is_narrower ? 3 : 2;
   static const std::uint32_t weight_max = Has("rare_filter") ? 3 : 4;
   const std::uint32_t weight = event.effects().label().weight();
   return weight_min <= weight && weight <= weight_max;

@@ -173,7 +173,8 @@ absl::Status PrintUpgradePlan(const ServiceParts& parts, const std::vector<std::
     return absl::FailedPreconditionError("this program would refuse to start on " + backup);
   }
   const bool rebuilds = std::ranges::count(findings, kRebuild, &Finding::action) > 0;
-  out << "This program would start on " << backup << (rebuilds ? "." : ", and rebuild nothing.") << std::endl;
+  out << "This program would start on " << backup << ". The plan has found no " << (rebuilds ? "other " : "")
+      << "rebuild, but a changed On, Evolve or TagsOf can still cause one." << std::endl;
   return absl::OkStatus();
 }
 

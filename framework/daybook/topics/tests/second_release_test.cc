@@ -43,9 +43,12 @@ namespace daybook::topics::second_release_test {
 namespace {
 
 namespace pb = runtime::pb;
+using ::testing::EndsWith;
 using ::testing::HasSubstr;
 
 constexpr int kStocks = 12;
+constexpr char kNoRebuildFound[] =
+    "The plan has found no rebuild, but a changed On, Evolve or TagsOf can still cause one.\nOK";
 
 bool IsSampleThread() {
   std::array<char, 16> name = {};
@@ -211,7 +214,7 @@ class SecondReleaseTest : public ::testing::Test {
 };
 
 TEST_F(SecondReleaseTest, AChangedPlacementIsRefusedUntilTheDataIsRelocated) {
-  EXPECT_THAT(Plan(), HasSubstr("rebuild nothing.\nOK"));
+  EXPECT_THAT(Plan(), EndsWith(kNoRebuildFound));
   Stock::is_grouped = true;
   EXPECT_THAT(Plan(), AllOf(HasSubstr("refuse: the placement of account"), HasSubstr("FAILED_PRECONDITION")));
   EXPECT_EQ(ReasonOf(Start()), "PLACEMENT_CHANGED");
@@ -317,7 +320,7 @@ TEST_F(SecondReleaseTest, ThePlanRefusesAnotherNumberOfPartitions) {
   EXPECT_THAT(Plan(),
               AllOf(HasSubstr("refuse: the data needs --partitions=2, not 4"), HasSubstr("FAILED_PRECONDITION")));
   settings_.partitions = 2;
-  EXPECT_THAT(Plan(), HasSubstr("rebuild nothing.\nOK"));
+  EXPECT_THAT(Plan(), EndsWith(kNoRebuildFound));
 }
 
 TEST_F(SecondReleaseTest, AForgottenFoldVersionIsCorrected) {
@@ -357,7 +360,7 @@ TEST_F(SecondReleaseTest, EveryRowIsComparedAfterAReleaseThatIgnoredTheVersion) 
   ASSERT_TRUE(testing::Eventually([&] { return RowOf(rare) == 2; }));
   engine_.reset();
   Stock::rare_bonus = 5;
-  EXPECT_THAT(Plan(), HasSubstr("rebuild nothing"));
+  EXPECT_THAT(Plan(), EndsWith(kNoRebuildFound));
   std::ofstream(settings_.data_dir + "/obsolete-models").flush();  // as such a release leaves it
   EXPECT_THAT(Plan(), HasSubstr(absl::StrCat("gives account/", rare)));
   ASSERT_EQ(Start(), absl::OkStatus());

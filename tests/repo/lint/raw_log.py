@@ -14,6 +14,7 @@ CALLERS = {
     "engine/internal/engine_core.*": "it creates the filtered views",
     "engine/internal/log_readers.cc": "it reads no events",
     "engine/internal/ticker.cc": "ticks have no personal values",
+    "engine/internal/upgrade/fold_watch.cc": "it only compares states",
     "engine/internal/upgrade/placement_guard.cc": "it reads no payloads",
     "engine/internal/upgrade/tag_watch.cc": "it stores only the tags that the filtered events have too",
     "engine/internal/upgrade/waiting_work.cc": "it reports only names and types",

@@ -49,6 +49,33 @@ class StatementsTest(UpgradeCase):
         self.binary = Case.binary
         self.assert_rebuilt_for(5 + 777)
 
+    def test_the_readiness_page_shows_a_finished_rebuild(self):
+        service = self.start("--partitions=2")
+        service.deposit("a", 777)
+        service.stop()
+        self.use_another_build()
+        service = self.start("--partitions=2", "--bonus")
+        self.wait_total(service, 5 + 2 * 777)
+        status, _, page = service.request("GET", "/readyz?verbose", edge="admin")
+        self.assertEqual(status, 200)
+        self.assertIn("this start has rebuilt the read model totals.v1: the rows differ", str(page))
+        self.assertNotIn("balances.v1", str(page))
+
+    def test_a_rollback_names_what_the_other_build_has_changed(self):
+        service = self.start("--partitions=2")
+        service.deposit("a", 777)
+        service.stop()
+        self.use_another_build()
+        service = self.start("--partitions=2", "--bonus", "--doubles")
+        wait_for(lambda: (service.total(), service.cents("a")) == (5 + 2 * 777, 2 * (5 + 777)), "both are rebuilt")
+        service.stop()
+        self.binary = Case.binary
+        service = self.start("--partitions=2")
+        wait_for(lambda: service.rebuilds() == 2, "both are rebuilt again")
+        log = "\n".join(service.lines)
+        self.assertRegex(log, "totals.v1.*a program with other statements")
+        self.assertRegex(log, "balances.v1.*a program with another fold")
+
     def test_tables_that_open_late_are_compared_before_they_are_served(self):
         service = self.start("--partitions=2")
         service.deposit("a", 777)
@@ -160,6 +187,14 @@ class StatementsTest(UpgradeCase):
         service.stop()
         self.use_another_build()
         self.assert_rebuilt_for(5 + 1, "--counts_names")
+
+    def test_another_state_of_an_erased_stream_is_found(self):
+        service = self.start("--partitions=2")
+        service.send("a", "forget")
+        service.stop()
+        self.use_another_build()
+        service = self.start("--partitions=2", "--doubles")
+        wait_for(lambda: service.cents("a") == 10, "the table is rebuilt")
 
     def test_erased_parked_and_dropped_events_are_no_difference(self):
         service = self.start("--partitions=2", "--erasure_sweep=24h")

@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "daybook/engine/internal/engine_core.h"
+#include "daybook/engine/internal/upgrade/fold_record.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/erasure/internal/stream_search.h"
 #include "daybook/erasure/tests/patients.h"
@@ -70,6 +71,87 @@ TEST_F(SweepTest, ANewBuildTakesNoTagOfAnErasedStreamForADifference) {
   SweepNow();
   expect_no_difference();
   EXPECT_THAT(Traces(), IsEmpty());
+}
+
+// The variables stand for the code of a release.
+struct ReleasedPatient : Patient {
+  static inline std::string ward_prefix;
+  static inline bool keeps_name = false;
+
+  using Patient::Evolve;
+  static void Evolve(State& state, const pb::Admitted& event) {
+    state.set_name(event.name());
+    state.set_ward(ward_prefix + event.ward());
+  }
+  static void Evolve(State& state, const pb::Forgotten& /*event*/) {
+    if (!keeps_name) state.clear_name();
+  }
+};
+
+class ErasedSnapshotTest : public PatientsTest {
+ protected:
+  void SetUp() override {
+    ReleasedPatient::ward_prefix = "";
+    ReleasedPatient::keeps_name = false;
+  }
+  // Takes a snapshot only at `revision`.
+  static App NewApp(Revision revision) {
+    const auto is_due = [revision](const runtime::SnapshotFacts& facts) { return facts.revision == revision; };
+    App app({.name = "patients", .about = "Patients.", .version = "1"});
+    app.Add<ReleasedPatient>({.snapshots = runtime::SnapshotPolicy::When(is_due)});
+    app.Command<ReleasedPatient, pb::Admit>(http::Method::kPut, "/patients/{id}");
+    app.Command<ReleasedPatient, pb::Forget>(http::Method::kDelete, "/patients/{id}");
+    return app;
+  }
+  // The erasure gets revision 2.
+  void AdmitAndForget(Revision snapshot) {
+    Start(NewApp(snapshot));
+    ASSERT_TRUE(Admit("a", kName));
+    Forget("a");
+    ASSERT_TRUE(testing::Eventually([&] { return engine().partition().stats().snapshots_written == 1; }));
+    Stop();
+  }
+  // Returns whether its check has found a difference.
+  bool StartNewBuild() {
+    Stop();
+    std::ofstream(settings().data_dir + "/folds") << "sampled another\n";
+    Start(NewApp(Revision()));
+    app::internal::FoldRecord record;
+    EXPECT_TRUE(testing::Eventually([&] {
+      record = app::internal::FoldRecord::Read(settings().data_dir);
+      return !record.sampled_by.empty() && record.sampled_by != "another";
+    }));
+    return !record.corrected_by.empty();
+  }
+  pb::PatientState State() { return engine().executor<ReleasedPatient>().Load("a").value().state; }
+};
+
+TEST_F(ErasedSnapshotTest, ACorrectedErasureReplacesTheSnapshot) {
+  ReleasedPatient::keeps_name = true;
+  ASSERT_NO_FATAL_FAILURE(AdmitAndForget(Revision(2)));
+  EXPECT_FALSE(StartNewBuild());  // a blocked erasure is no difference
+  Stop();
+  ReleasedPatient::keeps_name = false;
+  EXPECT_TRUE(StartNewBuild());
+  EXPECT_EQ(State().name(), "");
+}
+
+TEST_F(ErasedSnapshotTest, AnotherEvolveIsFoundAfterTheSweep) {
+  ASSERT_NO_FATAL_FAILURE(AdmitAndForget(Revision(2)));
+  EXPECT_FALSE(StartNewBuild());
+  EXPECT_EQ(SweepNow().pending(), 0U);
+  EXPECT_FALSE(StartNewBuild());
+  Stop();
+  ReleasedPatient::ward_prefix = "south-";
+  EXPECT_TRUE(StartNewBuild());
+  EXPECT_EQ(State().ward(), "south-east");
+}
+
+TEST_F(ErasedSnapshotTest, AnotherEvolveIsFoundInASnapshotFromBeforeTheErasure) {
+  ASSERT_NO_FATAL_FAILURE(AdmitAndForget(Revision(1)));
+  ReleasedPatient::ward_prefix = "south-";
+  EXPECT_TRUE(StartNewBuild());
+  EXPECT_EQ(State().ward(), "south-east");
 }
 
 TEST_F(SweepTest, RemovesASurplusTagThatHasArrivedAfterTheCheck) {

@@ -22,6 +22,8 @@ using Entries = FoldRecord::Entries;
 
 constexpr char kCommentStart[] = "Daybook read model ";
 constexpr char kOutdated[] = "outdated";
+constexpr char kOutdatedBy[] = "outdated by";
+constexpr char kOtherStatements[] = "statements";
 constexpr char kSampleDone[] = "done";
 
 std::string OwnBuild() { return "build " + app::BuildId(); }
@@ -134,7 +136,9 @@ std::optional<Difference> CompareEntries(const Entries& stored, const Entries& o
     }
   }
   if (Lookup(stored, OwnBuild()) == kOutdated) {
-    return Difference{Kind::kFold, "the rows belong to a program with another fold, but the same fold version"};
+    return Difference{Kind::kFold, Lookup(stored, kOutdatedBy) == kOtherStatements
+                                       ? "the rows belong to a program with other statements"
+                                       : "the rows belong to a program with another fold, but the same fold version"};
   }
   if (!stored.contains("wrong")) return std::nullopt;
   return Difference{.kind = Kind::kFold,
@@ -260,15 +264,17 @@ absl::Status FoldRecord::AddWriter(Connection& database, const Definition& defin
 absl::Status FoldRecord::Inherit(Connection& database, const FoldRecord& old, Difference::Kind cause) {
   Entries kept = old.entries_;
   std::erase_if(kept, [](const auto& entry) {
-    return !entry.first.starts_with("build ") && !entry.first.starts_with("rebuilt ");
+    return !entry.first.starts_with("build ") && !entry.first.starts_with("rebuilt ") && entry.first != kOutdatedBy;
   });
   if (Lookup(kept, OwnBuild()) == kOutdated) OutdateOtherBuilds(old.entries_, kept);
   if (old.has_changed() || cause != Difference::Kind::kErasure) kept["changed"] = "";
   return Store(database, kept);
 }
 
-absl::Status FoldRecord::MarkWrong(Connection& database, const std::string& category, const std::string& program) {
+absl::Status FoldRecord::MarkWrong(Connection& database, Wrong what, const std::string& category,
+                                   const std::string& program) {
   Entries changes = {{"rebuilt " + program, ""}, {"wrong", category}};
+  changes[kOutdatedBy] = what == Wrong::kStatements ? kOtherStatements : "fold";
   OutdateOtherBuilds(entries_, changes);
   return Store(database, changes);
 }

@@ -34,6 +34,8 @@ class FoldRecord {
   static constexpr std::string_view kTable = "daybook_folds";
   using Entries = std::map<std::string, std::string>;
   using Tables = std::vector<StateTable*>;
+  // What the check of a new build has found to differ.
+  enum class Wrong : std::uint8_t { kStates, kStatements };
 
   static absl::StatusOr<FoldRecord> Read(Connection& database, const Schema& schema);
 
@@ -56,7 +58,7 @@ class FoldRecord {
   // Carries over what outlives a rebuild.
   absl::Status Inherit(Connection& database, const FoldRecord& old, Difference::Kind cause);
   // Makes Compare report a difference to all writers.
-  absl::Status MarkWrong(Connection& database, const std::string& category, const std::string& program);
+  absl::Status MarkWrong(Connection& database, Wrong what, const std::string& category, const std::string& program);
   bool WasMarkedBy(const std::string& program) const;
   // Notes that the tables are empty, so they need neither a sample nor the corrections of these programs, by category.
   absl::Status NoteEmpty(Connection& database, const Entries& corrections);

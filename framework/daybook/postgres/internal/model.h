@@ -60,6 +60,7 @@ class Model final : public projection::internal::ExternalModel {
   absl::Status waiting() const override;
   void ReadRows(projection::internal::RowsHandler read) const override { options_.read_rows(std::move(read)); }
   bool WasRebuilt() const override { return was_rebuilt_; }
+  std::string RebuildCause() const override;
   absl::StatusOr<std::vector<projection::ParkedMessage>> OldestParked(const projection::ParkedKey& key) const override;
   absl::StatusOr<bool> HasOtherState(const StreamId& stream, const projection::internal::Refold& refold) const override;
   absl::Status RebuildWrong(const std::string& category, const std::string& program) override;
@@ -113,7 +114,7 @@ class Model final : public projection::internal::ExternalModel {
                                  absl::FunctionRef<absl::Status()> pause);
   absl::Status CompareStatesOnce(CompareStates compare);
   // Like RebuildWrong, but also without a table of this category.
-  absl::Status MarkWrong(const std::string& category, const std::string& program);
+  absl::Status MarkWrong(FoldRecord::Wrong what, const std::string& category, const std::string& program);
   // Returns the programs that have corrected the folds of its states, by category, as the data directory records them.
   FoldRecord::Entries Corrections() const;
   // Marks the tables as wrong if they are older than such a correction.
@@ -174,6 +175,7 @@ class Model final : public projection::internal::ExternalModel {
 
   mutable absl::Mutex mu_;
   absl::Status waiting_ ABSL_GUARDED_BY(mu_);
+  std::string rebuild_cause_ ABSL_GUARDED_BY(mu_);
   bool has_ended_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<Request> requests_ ABSL_GUARDED_BY(mu_);
 };

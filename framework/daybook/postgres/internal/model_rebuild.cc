@@ -49,10 +49,10 @@ absl::StatusOr<bool> Model::HasOtherState(const StreamId& stream, const projecti
 }
 
 absl::Status Model::RebuildWrong(const std::string& category, const std::string& program) {
-  return TableOf(category) == nullptr ? absl::OkStatus() : MarkWrong(category, program);
+  return TableOf(category) == nullptr ? absl::OkStatus() : MarkWrong(FoldRecord::Wrong::kStates, category, program);
 }
 
-absl::Status Model::MarkWrong(const std::string& category, const std::string& program) {
+absl::Status Model::MarkWrong(FoldRecord::Wrong what, const std::string& category, const std::string& program) {
   DAYBOOK_ASSIGN_OR_RETURN(Connection database,
                            Connection::OpenBriefly(options_.database, {kCheckName}, kCheckSilenceMax));
   const auto mark = [&]() -> absl::Status {
@@ -62,7 +62,7 @@ absl::Status Model::MarkWrong(const std::string& category, const std::string& pr
     DAYBOOK_ASSIGN_OR_RETURN(const auto known, record.Compare(database, translator_->tables()));
     if (known || record.WasMarkedBy(program)) return absl::OkStatus();
     DAYBOOK_RETURN_IF_ERROR(record.Join(database, schema, translator_->tables()));
-    DAYBOOK_RETURN_IF_ERROR(record.MarkWrong(database, category, program));
+    DAYBOOK_RETURN_IF_ERROR(record.MarkWrong(database, what, category, program));
     is_marked_wrong_ = true;  // Run compares again once this transaction has released its lock
     return absl::OkStatus();
   };
@@ -99,7 +99,7 @@ absl::Status Model::CompareStatements(absl::StatusOr<std::string> (StatementChec
     const StatementCheck check = {engine_, *translator_, checkpoints_, record, database, pause_or_end};
     DAYBOOK_ASSIGN_OR_RETURN(changed, (check.*compare)());
   }
-  return changed.empty() ? absl::OkStatus() : MarkWrong(changed, program);
+  return changed.empty() ? absl::OkStatus() : MarkWrong(FoldRecord::Wrong::kStatements, changed, program);
 }
 
 absl::Status Model::CompareStatesOnce(CompareStates compare) {
@@ -135,7 +135,7 @@ absl::Status Model::RepeatCorrections(Connection& database, const std::vector<Ch
       // The tables of another log are neither served nor changed.
       if (absl::IsFailedPrecondition(partitions_[i].CheckHistory(stored[i]))) return absl::OkStatus();
     }
-    DAYBOOK_RETURN_IF_ERROR(record_.MarkWrong(database, category, program));
+    DAYBOOK_RETURN_IF_ERROR(record_.MarkWrong(database, FoldRecord::Wrong::kStates, category, program));
     DAYBOOK_ASSIGN_OR_RETURN(difference_, record_.Compare(database, translator_->tables()));
   }
   return absl::OkStatus();
@@ -148,6 +148,11 @@ absl::Status Model::PollRecord(Connection& database) {
   return news.is_claimed && !app::internal::EngineCore::Of(engine_).has_external_events()
              ? record_.RejectClaim(database)
              : absl::OkStatus();
+}
+
+std::string Model::RebuildCause() const {
+  const absl::MutexLock lock(&mu_);
+  return rebuild_cause_;
 }
 
 absl::Status Model::AwaitRebuild(Connection& database) {
@@ -163,6 +168,8 @@ absl::Status Model::AwaitRebuild(Connection& database) {
     DAYBOOK_RETURN_IF_ERROR(WithAdvice(Annotate(rebuilt, difference_->why)));
     Log(LogLevel::kWarning, "a read model in PostgreSQL is being rebuilt",
         {{"projection", options_.definition.name}, {"cause", difference_->why}});
+    const absl::MutexLock lock(&mu_);
+    if (difference_->kind != Difference::Kind::kErasure) rebuild_cause_ = difference_->why;
     return absl::OkStatus();
   }
   SetWaiting(absl::UnavailableError(

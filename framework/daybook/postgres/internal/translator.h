@@ -73,7 +73,7 @@ class Translator {
     std::unique_ptr<StateTable> table;  // may be null
     Handler handler;                    // may be empty
     StringSet erasing_types;            // empty without a handler
-    StringSet personal_types;           // likewise
+    StringSet personal_types;           // empty without a handler
   };
   struct State {
     const Input* input = nullptr;

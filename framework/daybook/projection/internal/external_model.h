@@ -105,6 +105,8 @@ class ExternalModel {
   virtual void ReadRows(RowsHandler read) const = 0;
   // Returns whether a rebuild may have changed rows without their revisions. Ask after reading them.
   virtual bool WasRebuilt() const { return false; }
+  // Returns why this process has last rebuilt rows that did not fit its program; "" if it has not.
+  virtual std::string RebuildCause() const { return ""; }
 
   // These two block for a bounded time. After an error, try again later.
   // Returns whether the stream's stored state differs from the refolded one at its revision; false if none is stored.

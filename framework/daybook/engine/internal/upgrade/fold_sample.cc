@@ -50,23 +50,46 @@ SampledStreams ChooseStreams(const FoldSample& sample, absl::Status& unread) {
   return all;
 }
 
+// Folds the events after `folded` into the state, up to `last`.
+absl::Status FoldUpTo(const FoldSample& sample, const SampledStream& stream, Revision folded, Revision last,
+                      StateBox& state) {
+  const auto cursor = stream.log->ReadStream(stream.id, folded.Next(), store::Direction::kForwards);
+  for (; folded < last; folded = folded.Next()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const bool more, cursor->Next());
+    if (!more) return absl::UnavailableError("the log is behind a stored state of " + stream.id.text());
+    DAYBOOK_RETURN_IF_ERROR(sample.ops.Fold(cursor->event().type, cursor->event().data, state));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::unique_ptr<StateBox>> RefoldTo(const FoldSample& sample, const SampledStream& stream,
                                                    Revision last) {
   std::unique_ptr<StateBox> state = sample.ops.NewState();
-  const auto cursor = stream.log->ReadStream(stream.id, Revision(1), store::Direction::kForwards);
-  for (Revision folded; folded < last; folded = folded.Next()) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool more, cursor->Next());
-    if (!more) return absl::UnavailableError("the log is behind a stored state of " + stream.id.text());
-    DAYBOOK_RETURN_IF_ERROR(sample.ops.Fold(cursor->event().type, cursor->event().data, *state));
-  }
+  DAYBOOK_RETURN_IF_ERROR(FoldUpTo(sample, stream, Revision(), last, *state));
   return state;
 }
 
-absl::StatusOr<bool> HasOtherSnapshot(const FoldSample& sample, const SampledStream& stream) {
+// A snapshot from before `erasure` is evolved up to there first, as a load would do.
+absl::StatusOr<bool> HasOtherSnapshot(const FoldSample& sample, const SampledStream& stream, Revision erasure) {
   DAYBOOK_ASSIGN_OR_RETURN(const auto loaded, LoadSnapshot(*stream.log, sample.ops, stream.id));
   if (!loaded) return false;
-  DAYBOOK_ASSIGN_OR_RETURN(const auto refolded, RefoldTo(sample, stream, loaded->revision));
+  if (loaded->revision < erasure)
+    DAYBOOK_RETURN_IF_ERROR(FoldUpTo(sample, stream, loaded->revision, erasure, *loaded->state));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto refolded, RefoldTo(sample, stream, std::max(loaded->revision, erasure)));
   return sample.ops.SerializeState(*loaded->state) != sample.ops.SerializeState(*refolded);
+}
+
+// Returns the revision of the stream's last erasing event, or 0.
+absl::StatusOr<Revision> FindLastErasure(store::EventStore& log, const StreamId& stream,
+                                         const codec::Upcasters& upcasters) {
+  bus::internal::ErasingTypes types;
+  Revision erasure;
+  const auto cursor = log.ReadStream(stream, Revision(), store::Direction::kBackwards);
+  DAYBOOK_RETURN_IF_ERROR(store::internal::ForEachEvent(*cursor, [&](const store::EventView& event) {
+    if (types.Has(event.type, upcasters)) erasure = event.revision;
+    return erasure == Revision();
+  }));
+  return erasure;
 }
 
 // Adds an error to `unread`, except for damage and an Evolve that throws. Those are reported where the stream is used.
@@ -74,20 +97,23 @@ void NoteUnread(const absl::Status& error, absl::Status& unread) {
   if (!absl::IsDataLoss(error) && !absl::IsInternal(error) && !absl::IsNotFound(error)) unread.Update(error);
 }
 
-// Returns where the stream has another state, or "". A model that cannot be read is not asked again.
-std::string FindOtherState(const FoldSample& sample, const SampledStream& stream,
+// Returns where the stream has another state, or "". Rows from before `erasure` are left out. A model that cannot be
+// read is not asked again.
+std::string FindOtherState(const FoldSample& sample, const SampledStream& stream, Revision erasure,
                            std::map<std::string, absl::Status>& unread) {
-  const absl::StatusOr<bool> in_snapshot = HasOtherSnapshot(sample, stream);
+  const absl::StatusOr<bool> in_snapshot = HasOtherSnapshot(sample, stream, erasure);
   if (in_snapshot.value_or(false)) return "its snapshot";
   NoteUnread(in_snapshot.status(), unread[""]);
+  Revision row_revision;
   const auto refold = [&](Revision revision) -> absl::StatusOr<std::unique_ptr<Message>> {
+    row_revision = revision;
     DAYBOOK_ASSIGN_OR_RETURN(const auto state, RefoldTo(sample, stream, revision));
     return sample.MessageOf(*state);
   };
   for (const FoldSample::Rows& rows : sample.rows) {
     if (!unread[rows.model].ok()) continue;
     const absl::StatusOr<bool> in_row = rows.has_other_state(stream.id, refold);
-    if (in_row.value_or(false)) return "the read model " + rows.model;
+    if (in_row.value_or(false) && row_revision >= erasure) return "the read model " + rows.model;
     NoteUnread(in_row.status(), unread[rows.model]);
   }
   return "";
@@ -105,12 +131,15 @@ absl::StatusOr<std::string> CompareStreams(const FoldSample& sample, const Sampl
       if (!head.ok() || head->revision.value() > std::min(*events_left, kStreamEventsMax)) continue;
       *events_left -= head->revision.value();
     }
-    const std::string place = FindOtherState(sample, stream, unread);
-    if (place.empty() || (sample.skips && sample.skips(stream.id))) continue;
-    // This comes last, to see an erasure in between.
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_erased, HasErasure(*stream.log, stream.id, sample.aggregate.upcasters));
-    if (is_erased) continue;
-    return sample.Describe(stream.id, place);
+    for (Revision erasure;;) {
+      const std::string place = FindOtherState(sample, stream, erasure, unread);
+      if (place.empty() || (sample.skips && sample.skips(stream.id))) break;
+      // This comes last, to see an erasure in between.
+      DAYBOOK_ASSIGN_OR_RETURN(const Revision last,
+                               FindLastErasure(*stream.log, stream.id, sample.aggregate.upcasters));
+      if (last <= erasure) return sample.Describe(stream.id, place);
+      erasure = last;
+    }
   }
   for (const auto& [model, error] : unread) DAYBOOK_RETURN_IF_ERROR(error);
   return "";
@@ -119,14 +148,8 @@ absl::StatusOr<std::string> CompareStreams(const FoldSample& sample, const Sampl
 }  // namespace
 
 absl::StatusOr<bool> HasErasure(store::EventStore& log, const StreamId& stream, const codec::Upcasters& upcasters) {
-  bus::internal::ErasingTypes types;
-  bool is_erased = false;
-  const auto cursor = log.ReadStream(stream, Revision(), store::Direction::kBackwards);
-  DAYBOOK_RETURN_IF_ERROR(store::internal::ForEachEvent(*cursor, [&](const store::EventView& event) {
-    is_erased = types.Has(event.type, upcasters);
-    return !is_erased;
-  }));
-  return is_erased;
+  DAYBOOK_ASSIGN_OR_RETURN(const Revision erasure, FindLastErasure(log, stream, upcasters));
+  return erasure != Revision();
 }
 
 std::unique_ptr<Message> FoldSample::MessageOf(const StateBox& state) const {

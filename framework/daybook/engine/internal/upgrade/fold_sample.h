@@ -17,7 +17,7 @@
 namespace daybook::app::internal {
 
 // Refolds a bounded sample of an aggregate's streams, to notice an Evolve that has changed without its kFoldVersion.
-// Erased streams are left out, because their stored states may come from values that are gone.
+// An erased stream is compared from its last erasure on, because earlier states may come from values that are gone.
 //
 // Thread safety: one thread at a time.
 struct FoldSample {
@@ -39,7 +39,7 @@ struct FoldSample {
 
   const AggregatePart& aggregate;
   const runtime::internal::AggregateOps& ops;
-  std::vector<store::EventStore*> logs;
+  std::vector<store::EventStore*> logs;  // unfiltered, because commands load their states from those
   std::vector<Rows> rows = {};
   std::function<bool(const StreamId&)> skips = {};  // may be empty
   bool takes_all = false;            // compare every stream, because the rows may be of another kFoldVersion

@@ -24,6 +24,8 @@ constexpr std::uint64_t kUnsampledSnapshotRevisionMin = 100;
 // Starts the names of the passes over external models in the FoldRecord.
 constexpr char kExternalPassPrefix[] = "external ";
 
+constexpr char kRebuiltNote[] = "this start has rebuilt ";
+
 }  // namespace
 
 FoldWatch::FoldWatch(const ServiceParts& parts, Engine& engine, std::string program)
@@ -165,7 +167,7 @@ FoldSample FoldWatch::SampleOf(const AggregatePart& aggregate, const std::vector
                                Pacer& pacer) const {
   FoldSample sample = {aggregate, *EngineCore::Of(engine_).command_handler(aggregate.category).ops(), {}};
   for (PartitionId one; one.value() < engine_.partitions().size(); one = one.Next())
-    sample.logs.push_back(&engine_.log(one));
+    sample.logs.push_back(&EngineCore::Of(engine_).raw_log(one));
   sample.skips = [this](const StreamId& stream) { return !engine_.CheckStream(stream).ok(); };
   sample.pause = [&pacer] { pacer.Pause(); };
   for (const std::string& model : models) {
@@ -220,7 +222,7 @@ absl::Status FoldWatch::CorrectStates(const std::string& category, const std::st
 
 void FoldWatch::NoteRebuild(const std::string& difference) {
   Log(LogLevel::kWarning, "rebuilding " + difference);
-  Note(difference, "this start has rebuilt " + difference);
+  Note(difference, kRebuiltNote + difference);
 }
 
 void FoldWatch::Note(const std::string& subject, const std::string& text) {
@@ -230,8 +232,15 @@ void FoldWatch::Note(const std::string& subject, const std::string& text) {
 }
 
 std::string FoldWatch::report() const {
+  std::vector<std::string> notes;
+  for (const std::string& model : engine_.models().Names()) {
+    const auto* const external = projection::internal::RunnerAccess::External(engine_.models(), model);
+    const std::string cause = external == nullptr ? "" : external->RebuildCause();
+    if (!cause.empty()) notes.push_back(absl::StrCat(kRebuiltNote, "the read model ", model, ": ", cause));
+  }
   const absl::MutexLock lock(&mu_);
-  return absl::StrJoin(notes_, "; ", [](std::string* out, const auto& note) { out->append(note.second); });
+  for (const auto& [subject, text] : notes_) notes.push_back(text);
+  return absl::StrJoin(notes, "; ");
 }
 
 }  // namespace daybook::app::internal

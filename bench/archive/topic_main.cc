@@ -15,8 +15,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/status.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/kafka/internal/kafka_bus.h"
 
 ABSL_FLAG(std::string, brokers, "", "the brokers");

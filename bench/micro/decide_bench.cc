@@ -2,7 +2,7 @@
 
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/validation.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "micro/samples.h"
 
 namespace daybook::bench {

@@ -3,7 +3,7 @@
 #include <variant>
 
 #include "daybook/base/internal/check.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 
 namespace daybook::bench {
 namespace {

@@ -17,7 +17,7 @@
 #include "beneficiary/read_models/list_v1.h"
 #include "beneficiary/read_models/render.h"
 #include "daybook/base/internal/check.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/projection/projector.h"

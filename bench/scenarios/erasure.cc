@@ -26,7 +26,7 @@
 #include "daybook/app/app.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/check.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/erasure/sweep.h"
 #include "daybook/http/clients.h"

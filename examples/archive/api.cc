@@ -7,12 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "archive/index.h"
 #include "archive/subject.h"
-#include "daybook/app/internal/long_reads.h"
+#include "daybook/app/long_reads.h"
 #include "daybook/app/message_json.h"
 #include "daybook/app/pipeline.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace archive {
 namespace {

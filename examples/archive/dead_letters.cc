@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "daybook/base/status.h"
-#include "daybook/bus/internal/dead_letter.h"
+#include "daybook/topics/client.h"
 
 namespace archive {
 namespace {

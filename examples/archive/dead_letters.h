@@ -4,7 +4,7 @@
 #include <functional>
 #include <memory>
 
-#include "daybook/bus/internal/dead_letter_box.h"
+#include "daybook/topics/client.h"
 
 namespace archive {
 

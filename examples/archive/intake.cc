@@ -15,11 +15,9 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/internal/command_consumer.h"
-#include "daybook/bus/internal/dead_letter.h"
-#include "daybook/bus/internal/dead_letter_topics.h"
 #include "daybook/erasure/sweep.h"
-#include "daybook/observe/internal/lag_watch.h"
+#include "daybook/observe/lag_watch.h"
+#include "daybook/topics/client.h"
 
 namespace archive {
 namespace {

@@ -8,7 +8,7 @@
 #include "archive/selection.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/bus/internal/bus.h"
+#include "daybook/topics/client.h"
 
 namespace archive {
 

@@ -17,7 +17,7 @@
 #include "daybook/erasure/sweep.h"
 #include "daybook/projection/states.h"
 #include "daybook/subscriptions/serve.h"
-#include "daybook/topics/internal/kafka_settings.h"
+#include "daybook/topics/client.h"
 
 DAYBOOK_FLAG(std::vector<std::string>, topics, "Archive", {}, "the topics to archive, separated by commas");
 DAYBOOK_FLAG(std::vector<std::string>, forget_positions, "Archive", {},

@@ -3,7 +3,7 @@
 
 #include "daybook/app/engine.h"
 #include "daybook/app/host.h"
-#include "daybook/bus/internal/bus.h"
+#include "daybook/topics/client.h"
 
 namespace archive {
 

@@ -20,11 +20,10 @@
 #include "consolidation/stored_rows.h"
 #include "consolidation/truncations.h"
 #include "daybook/app/app.h"
-#include "daybook/app/internal/host_access.h"
+#include "daybook/app/host.h"
 #include "daybook/auth/oidc.h"
 #include "daybook/base/config.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/internal/dead_letter_box.h"
 #include "daybook/capture/capture.h"
 #include "daybook/erasure/sweep.h"
 #include "daybook/subscriptions/serve.h"
@@ -109,11 +108,9 @@ class PlanSettings final : public app::Extension {
     DAYBOOK_RETURN_IF_ERROR(ReconcileStoredRows(plan_, engine, host));
     host.health().AddCheck("truncations", std::bind_front(&Truncations::Check, truncations_));
     host.AddSharedCheck("follows", [&host] {
-      for (const daybook::bus::DeadLetterBox* box : daybook::app::internal::HostAccess(host).dead_letters()) {
-        for (const auto& [place, count] : box->Counts()) {
-          if (count > 0)
-            return absl::DataLossError(place + " has changes that were not captured. See daybook dead-letters");
-        }
+      for (const auto& [place, count] : host.DeadLetterCounts()) {
+        if (count > 0)
+          return absl::DataLossError(place + " has changes that were not captured. See daybook dead-letters");
       }
       return absl::OkStatus();
     });

@@ -1,6 +1,6 @@
 #include "mongo_outbox/document.h"
 
-#include "daybook/base/internal/check.h"
+#include "daybook/base/status.h"
 
 namespace mongo_outbox {
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 
 namespace mongo_outbox {
 namespace {

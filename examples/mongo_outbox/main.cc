@@ -7,7 +7,7 @@
 #include "daybook/base/config.h"
 #include "daybook/base/quick_mutexes.h"
 #include "daybook/base/status.h"
-#include "daybook/observe/internal/program_settings.h"
+#include "daybook/observe/program.h"
 #include "mongo_outbox/backfill.h"
 #include "mongo_outbox/publisher.h"
 #include "mongo_outbox/sidecar.h"

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_format.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/status.h"
+#include "daybook/base/uuid_source.h"
 
 namespace mongo_outbox {
 namespace {

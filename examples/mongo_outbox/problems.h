@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
-#include "daybook/observe/internal/health.h"
+#include "daybook/app/host.h"
 
 namespace mongo_outbox {
 

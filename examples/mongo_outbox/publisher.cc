@@ -7,7 +7,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/bus/internal/dead_letter.h"
+#include "daybook/topics/client.h"
 #include "mongo_outbox/history.h"
 
 namespace mongo_outbox {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "daybook/bus/internal/bus.h"
+#include "daybook/topics/client.h"
 #include "mongo_outbox/document.h"
 #include "mongo_outbox/settings.h"
 

@@ -10,10 +10,9 @@
 #include "daybook/app/admin_protection.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
-#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
-#include "daybook/topics/internal/kafka_settings.h"
+#include "daybook/topics/client.h"
 
 DAYBOOK_FLAG(std::string, uri, "MongoDB", "", "the connection string of the replica set");
 DAYBOOK_FLAG(std::string, password_file, "MongoDB", "", "a file with the password of the user in --uri");

@@ -6,8 +6,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "daybook/app/internal/edge_settings.h"
-#include "daybook/kafka/internal/kafka_bus.h"
+#include "daybook/app/admin_protection.h"
+#include "daybook/topics/client.h"
 #include "mongo_outbox/client.h"
 #include "mongo_outbox/event.h"
 

@@ -20,7 +20,7 @@
 #include "daybook/app/caller.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/internal/history.h"
-#include "daybook/app/internal/long_reads.h"
+#include "daybook/app/long_reads.h"
 #include "daybook/app/pipeline.h"
 #include "daybook/core/strong.h"
 #include "daybook/projection/projector.h"

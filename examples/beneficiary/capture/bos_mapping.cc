@@ -10,7 +10,7 @@
 #include "beneficiary/capture/bos_times.h"
 #include "beneficiary/commands/v1/commands.pb.h"
 #include "beneficiary/domain/identity.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary {
 namespace {

@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace beneficiary {
 

@@ -11,10 +11,10 @@
 #include "beneficiary/read_models/internal/compat_order.h"
 #include "beneficiary/read_models/internal/compat_rows.h"
 #include "beneficiary/read_models/internal/text.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary {
 

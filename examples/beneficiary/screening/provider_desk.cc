@@ -9,9 +9,9 @@
 #include "absl/strings/strip.h"
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/screening/screening.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary::screening {
 

@@ -12,7 +12,7 @@
 #include "beneficiary/switch/internal/page.h"
 #include "beneficiary/switch/summary.h"
 #include "daybook/base/status.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace beneficiary::switching {
 

@@ -3,7 +3,7 @@
 #include "beneficiary/switch/serve.h"
 #include "beneficiary/switch/settings.h"
 #include "daybook/base/status.h"
-#include "daybook/observe/internal/program.h"
+#include "daybook/observe/internal/run_program.h"
 
 int main(int argc, char** argv) {
   return daybook::observe::RunProgram(

@@ -22,11 +22,11 @@
 #include "daybook/app/ports.h"
 #include "daybook/auth/oidc.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/http/server.h"
 
 namespace beneficiary::switching {

@@ -12,7 +12,7 @@
 #include "beneficiary/switch/internal/json_text.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace beneficiary::switching {
 

@@ -13,7 +13,7 @@
 #include "beneficiary/switch/internal/forwarding.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace beneficiary::switching {
 

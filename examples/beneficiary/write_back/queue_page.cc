@@ -19,8 +19,8 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
 #include "daybook/http/problem.h"
+#include "daybook/http/query.h"
 
 namespace beneficiary::write_back {
 

@@ -10,7 +10,7 @@
 #include "absl/time/time.h"
 #include "beneficiary/write_back/v1/write_back.pb.h"
 #include "daybook/app/engine.h"
-#include "daybook/app/internal/long_reads.h"
+#include "daybook/app/long_reads.h"
 
 namespace beneficiary::write_back {
 

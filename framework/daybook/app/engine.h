@@ -18,7 +18,7 @@
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/app/internal/shared_log.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/bus/internal/command_router.h"
 #include "daybook/core/aggregate.h"
 #include "daybook/core/internal/log_place.h"

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_APP_HOST_H_
 #define DAYBOOK_APP_HOST_H_
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -85,9 +86,11 @@ class Host {
   // ServeAdmin (checkpoints.h). The store must be one of the parts, or belong to one.
   void AddStore(const std::string& data_dir, store::OpenStore store);
 
-  // Exposes dead letters at the admin address, where operators resend or discard them (dead_letter_pages.h). The box
+  // Exposes dead letters at the admin address, where operators resend or discard them (topics/client.h). The box
   // must be one of the parts. Call it before ServeAdmin.
   void AddDeadLetters(bus::DeadLetterBox& box) { dead_letters_.push_back(&box); }
+  // Returns how many dead letters wait in each place, such as a topic. Call it after ServeAdmin, from any thread.
+  std::map<std::string, std::uint64_t> DeadLetterCounts() const;
 
   // Adds a readiness check. Unlike health().AddCheck, it keeps the checks that other parts have added here under the
   // same name: the first error is reported.

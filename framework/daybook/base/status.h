@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "daybook/base/internal/check.h"
 
 // Returns from the enclosing function if `expr` is an error.
 //

@@ -1,7 +1,8 @@
 # The contract, and the bus inside the process.
 daybook_module(bus
-  HEADERS internal/admin.h internal/bus.h internal/command_record.h internal/consumer.h internal/membership.h
-          internal/producer.h internal/record.h internal/transaction.h memory/internal/memory_bus.h
+  HEADERS internal/admin.h internal/bus.h internal/command_record.h internal/consumer.h internal/dead_letter.h
+          internal/dead_letter_box.h internal/dead_letter_topics.h internal/membership.h internal/producer.h
+          internal/record.h internal/transaction.h memory/internal/memory_bus.h
   SOURCES internal/admin.cc internal/command_record.cc internal/dead_letter.cc internal/dead_letter_mark.cc
           internal/dead_letter_replay.cc internal/dead_letter_sender.cc internal/dead_letter_topics.cc
           internal/event_record.cc internal/kept_topic.cc internal/new_topic.cc internal/partition_reader.cc
@@ -20,7 +21,7 @@ daybook_module(topic_source
 
 # A log's events to their topics, and commands from their topics to the aggregates.
 daybook_module(bus_runtime
-  HEADERS internal/command_router.h internal/event_publisher.h internal/state_fold.h
+  HEADERS internal/command_consumer.h internal/command_router.h internal/event_publisher.h internal/state_fold.h
   SOURCES internal/answered_offsets.cc internal/command_consumer.cc internal/command_positions.cc
           internal/command_router.cc internal/decided_commands.cc internal/direct_capture.cc internal/erasing_types.cc
           internal/event_publisher.cc internal/event_substitute.cc internal/fenced_writer.cc internal/gap_scan.cc

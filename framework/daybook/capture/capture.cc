@@ -27,7 +27,7 @@
 #include "daybook/capture/internal/log_lineage.h"
 #include "daybook/capture/internal/running_missing_rows.h"
 #include "daybook/capture/internal/stored_missing_rows.h"
-#include "daybook/topics/internal/kafka_settings.h"
+#include "daybook/topics/client.h"
 
 DAYBOOK_FLAG(
     std::string, records, "Capture", "",

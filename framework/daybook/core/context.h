@@ -21,7 +21,7 @@ inline constexpr std::string_view kPinnedPrefix("\0partition ", 11);
 }  // namespace internal
 
 // Name-based ids (RFC 9562 version 5), given to the decider so that it needs no hash library of its own.
-// Implemented by base/internal/uuid_source.h. Thread safety: const and stateless.
+// Implemented by base/uuid_source.h. Thread safety: const and stateless.
 class NameBasedIds {
  public:
   virtual ~NameBasedIds() = default;

@@ -19,7 +19,7 @@ namespace daybook {
 //   std::optional<Uuid> id = Uuid::Parse("157402e8-078d-5764-bea8-198235e56fd6");
 //   id->ToString();
 //
-// Thread safety: a value type. Making new ones is base/internal/uuid_source.h's work; this type only holds, prints and
+// Thread safety: a value type. Making new ones is base/uuid_source.h's work; this type only holds, prints and
 // parses.
 class Uuid {
  public:

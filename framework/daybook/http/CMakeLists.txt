@@ -1,11 +1,10 @@
 daybook_module(http
-  HEADERS client.h clients.h problem.h request.h responder.h response.h router.h server.h types.h
-  SOURCES client.cc clients.cc problem.cc response.cc router.cc server.cc types.cc internal/admin_access.cc
+  HEADERS client.h clients.h problem.h query.h request.h responder.h response.h router.h server.h types.h
+  SOURCES client.cc clients.cc problem.cc query.cc response.cc router.cc server.cc types.cc internal/admin_access.cc
           internal/arrivals.cc internal/client_connection.cc internal/client_pool.cc internal/connection.cc
           internal/connection_stream.cc internal/content_coding.cc internal/cors.cc internal/exchange.cc
-          internal/inner_request.cc internal/proxy.cc internal/proxy_setting.cc internal/query.cc
-          internal/request_rules.cc internal/response_stream.cc internal/shard.cc internal/socket_reader.cc
-          internal/tls_context.cc
+          internal/inner_request.cc internal/proxy.cc internal/proxy_setting.cc internal/request_rules.cc
+          internal/response_stream.cc internal/shard.cc internal/socket_reader.cc internal/tls_context.cc
   PUBLIC daybook::base absl::any_invocable absl::inlined_vector absl::synchronization
   PRIVATE absl::flat_hash_map Boost::headers Boost::json Boost::url OpenSSL::Crypto OpenSSL::SSL Threads::Threads)
 # A program has the settings of the objects that it links.

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace daybook::http {
 namespace {

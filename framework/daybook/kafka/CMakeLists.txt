@@ -1,5 +1,6 @@
 # Topics on a Kafka cluster; librdkafka stays in this folder.
 daybook_module(kafka
+  HEADERS internal/kafka_bus.h
   SOURCES internal/attempt.cc internal/bus_options.cc internal/client.cc internal/client_log.cc
           internal/connections.cc internal/figures.cc internal/incoming.cc internal/kafka_admin.cc
           internal/kafka_admin_groups.cc internal/kafka_bus.cc internal/kafka_consumer.cc

@@ -1,8 +1,7 @@
 daybook_module(observe
-  HEADERS metrics.h internal/admin_endpoints.h internal/health.h internal/shutdown_signal.h
-  SOURCES metrics.cc internal/admin_endpoints.cc internal/health.cc internal/lag_watch.cc internal/long_start.cc
-          internal/otlp_json.cc internal/private_files.cc internal/program_settings.cc internal/shutdown_signal.cc
-          internal/trace_exporter.cc
+  HEADERS lag_watch.h metrics.h program.h internal/admin_endpoints.h internal/health.h
+  SOURCES lag_watch.cc metrics.cc program.cc internal/admin_endpoints.cc internal/health.cc internal/long_start.cc
+          internal/otlp_json.cc internal/private_files.cc internal/program_settings.cc internal/trace_exporter.cc
   PUBLIC daybook::base
   PRIVATE Boost::json prometheus-cpp::core)
 # A program has the settings of the objects that it links.

@@ -11,7 +11,7 @@
 #include "daybook/app/internal/host_access.h"
 #include "daybook/app/internal/model_check.h"
 #include "daybook/app/internal/upgrade_planner.h"
-#include "daybook/base/internal/secret_file.h"
+#include "daybook/base/config.h"
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/peer_channel.h"

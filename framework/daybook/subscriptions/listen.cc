@@ -8,7 +8,7 @@
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/peer_channel.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/subscriptions/internal/filter.h"
 #include "daybook/subscriptions/internal/listener.h"
 

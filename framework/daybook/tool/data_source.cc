@@ -14,7 +14,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/projection/internal/model_origin.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 #include "daybook/store/rocks/internal/rocks_checkpoint.h"

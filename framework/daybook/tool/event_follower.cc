@@ -10,7 +10,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
 #include "daybook/codec/internal/envelope.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/tool/admin_client.h"
 
 namespace daybook::tool {

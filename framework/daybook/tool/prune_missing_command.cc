@@ -12,7 +12,7 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/status.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/arguments.h"
 #include "daybook/tool/plain_text.h"

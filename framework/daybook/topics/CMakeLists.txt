@@ -1,7 +1,7 @@
 # The roles that use Kafka: clusters, commands from topics, events to topics, read models from topics.
 daybook_module(topics
-  HEADERS cluster.h kafka.h listen.h
-  SOURCES cluster.cc kafka.cc listen.cc internal/bus_figures.cc internal/kafka_settings.cc internal/oidc_tokens.cc
+  HEADERS client.h cluster.h kafka.h listen.h
+  SOURCES client.cc cluster.cc kafka.cc listen.cc internal/bus_figures.cc internal/oidc_tokens.cc
           internal/schemas_topic.cc internal/topic_copies.cc internal/cluster/backup_catch_up.cc
           internal/cluster/borrowed_replicas.cc internal/cluster/checkpoint_advance.cc
           internal/cluster/cluster_import.cc internal/cluster/cluster_page.cc internal/cluster/cluster_probes.cc
@@ -22,7 +22,7 @@ daybook_module(topics
   PRIVATE daybook::console daybook::cluster daybook::cluster_data daybook::erasure daybook::forwarding daybook::rocks
           daybook::topic_source absl::synchronization Boost::json)
 # A program has the settings of the objects that it links, so each of these is an object of its own.
-set_source_files_properties(cluster.cc kafka.cc internal/kafka_settings.cc listen.cc
+set_source_files_properties(client.cc cluster.cc kafka.cc listen.cc
   internal/publish/forget_positions.cc internal/publish/topic_settings.cc internal/query/query_settings.cc
   internal/query/writes_settings.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # A program that only reads the Kafka settings does not link the rest of the module.

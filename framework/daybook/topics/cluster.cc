@@ -32,8 +32,9 @@
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/host/internal/store_repair.h"
 #include "daybook/kafka/internal/kafka_bus.h"
-#include "daybook/observe/internal/lag_watch.h"
+#include "daybook/observe/lag_watch.h"
 #include "daybook/runtime/internal/partition_set.h"
+#include "daybook/topics/client.h"
 #include "daybook/topics/internal/cluster/backup_catch_up.h"
 #include "daybook/topics/internal/cluster/cluster_import.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
@@ -48,7 +49,6 @@
 #include "daybook/topics/internal/cluster/replica_folders.h"
 #include "daybook/topics/internal/cluster/store_folders.h"
 #include "daybook/topics/internal/hosted_bus.h"
-#include "daybook/topics/internal/kafka_settings.h"
 #include "daybook/topics/internal/schemas_topic.h"
 #include "daybook/topics/internal/topic_copies.h"
 

@@ -8,7 +8,7 @@
 namespace daybook::topics {
 
 // Lets a service run as a cluster of instances that share one log. The setting `cluster` names the journal topic;
-// without it, the service runs standalone. The instances discover each other through Kafka (kafka_settings.h).
+// without it, the service runs standalone. The instances discover each other through Kafka (client.h).
 //
 //   app.With(topics::Cluster());
 //

@@ -14,17 +14,17 @@
 #include "absl/strings/str_split.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/bus/internal/dead_letter.h"
 #include "daybook/bus/internal/event_record.h"
 #include "daybook/bus/internal/read_mark.h"
 #include "daybook/bus/internal/repeat_finder.h"
 #include "daybook/subscriptions/internal/listener_source.h"
 #include "daybook/subscriptions/serve.h"
-#include "daybook/topics/internal/kafka_settings.h"
+#include "daybook/topics/client.h"
 
 DAYBOOK_FLAG(std::vector<std::string>, listen_topics, "Listeners", {},
              "the event topics of each listener that reads from Kafka: NAME=TOPIC, separated by commas");

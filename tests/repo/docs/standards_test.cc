@@ -24,7 +24,7 @@
 #include "beneficiary/processes/aggregates.h"
 #include "beneficiary/processes/topics.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/capture/internal/live_gateway.h"
 #include "daybook/capture/internal/output_records.h"

@@ -119,7 +119,7 @@ THIRD_PARTY = [
     (r"^(?:mongoc|bson)/", "libmongoc", ["examples/mongo_outbox/"]),
     (r"^libpq-fe\.h$", "libpq",
      ["framework/daybook/postgres/internal/connection.cc", "examples/consolidation/postgres.cc", "bench/floors/"]),
-    (r"^boost/url(?:/|\.hpp)", "Boost.URL", ["framework/daybook/http/internal/query.cc"]),
+    (r"^boost/url(?:/|\.hpp)", "Boost.URL", ["framework/daybook/http/query.cc"]),
     (r"^boost/json(?:/|\.hpp)|^boost/system/", "Boost.JSON",
      ["framework/daybook/base/log.cc", "framework/daybook/base/internal/json_parser.",
       "framework/daybook/http/", "framework/daybook/observe/",

@@ -77,7 +77,7 @@ FORBIDDEN = {
     "random": (
         r"(?<![\w:.>])s?rand\(|\brandom_device\b|\bmt19937(?:_64)?\b|\babsl::(?:Insecure)?BitGen\b",
         (*BASE, "bench/", *IN_TESTS),
-        "take a daybook::UuidSource (base/internal/uuid_source.h), or have the number given to you",
+        "take a daybook::UuidSource (base/uuid_source.h), or have the number given to you",
     ),
     "rand": (r"(?<![\w:.>])s?rand\(", (), "a std::mt19937_64 with a seed that the test prints"),
     "mutex": (

@@ -9,30 +9,16 @@ MODULE_LINES_MAX = 15_000
 PUBLIC = re.compile(r"framework/(daybook/(?!tool/)(?!.*/(?:internal|tests)/).*\.h)")
 INTERNAL_INCLUDE = re.compile(r'^#include "daybook/(.*/internal/.*)\.h"', re.MULTILINE)
 
-# The internal headers that examples still include outside their tests. Add none: document an API instead.
+# The internal headers that Beneficiary still includes outside its tests. Add none: document an API instead.
 REMAINDER = {
-    "archive": """
-        app/internal/long_reads bus/internal/bus bus/internal/command_consumer bus/internal/dead_letter
-        bus/internal/dead_letter_box bus/internal/dead_letter_topics http/internal/query observe/internal/lag_watch
-        topics/internal/kafka_settings
-    """,
     "beneficiary": """
         admin/internal/process_watch api/internal/batch app/internal/access/admission app/internal/conditions
         app/internal/data_directory app/internal/edge_settings app/internal/history app/internal/html_text
         app/internal/identifiers app/internal/json/canonical_json app/internal/json/json_fields
-        app/internal/json/json_text app/internal/long_reads app/internal/operation app/internal/write_head
-        base/internal/check base/internal/secret_file base/internal/shape base/internal/url base/internal/uuid_source
-        capture/internal/database codec/internal/envelope grpc/internal/server grpc/internal/status
-        http/internal/admin_access http/internal/query observe/internal/program process/internal/process_aggregate
-    """,
-    "consolidation": """
-        app/internal/host_access bus/internal/dead_letter_box
-    """,
-    "mongo_outbox": """
-        app/internal/edge_settings base/internal/check base/internal/secret_file base/internal/uuid_source
-        bus/internal/bus bus/internal/dead_letter bus/internal/dead_letter_topics kafka/internal/kafka_bus
-        observe/internal/health observe/internal/program_settings observe/internal/shutdown_signal
-        topics/internal/kafka_settings
+        app/internal/json/json_text app/internal/operation app/internal/write_head base/internal/check
+        base/internal/secret_file base/internal/shape base/internal/url capture/internal/database
+        codec/internal/envelope grpc/internal/server grpc/internal/status http/internal/admin_access
+        observe/internal/run_program process/internal/process_aggregate
     """,
 }
 

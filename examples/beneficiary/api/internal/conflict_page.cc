@@ -6,7 +6,7 @@
 #include "daybook/app/internal/html_text.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace beneficiary::api::internal {
 

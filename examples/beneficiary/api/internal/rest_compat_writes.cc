@@ -14,7 +14,7 @@
 #include "beneficiary/read_models/render.h"
 #include "daybook/app/internal/write_head.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace beneficiary::api::internal {
 

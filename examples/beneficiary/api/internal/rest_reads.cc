@@ -20,7 +20,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace beneficiary::api::internal {
 

@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "beneficiary/domain/identity.h"
 #include "daybook/app/caller.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary::api::internal {
 

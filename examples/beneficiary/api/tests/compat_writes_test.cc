@@ -7,7 +7,7 @@
 #include "beneficiary/api/tests/api_fixture.h"
 #include "beneficiary/domain/client.h"
 #include "beneficiary/domain/identity.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary {
 namespace {

@@ -6,7 +6,7 @@
 #include "beneficiary/api/tests/api_fixture.h"
 #include "beneficiary/domain/identity.h"
 #include "daybook/app/internal/identifiers.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/testing/fake_clock.h"
 
 namespace beneficiary::expired_keys_test {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/testing/internal/fake_ids.h"
 
 namespace beneficiary {

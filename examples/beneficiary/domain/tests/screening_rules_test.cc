@@ -9,7 +9,7 @@
 
 #include "beneficiary/domain/tests/bos_images.h"
 #include "beneficiary/domain/tests/builders.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary::screening_rules_test {
 namespace {

@@ -19,7 +19,7 @@
 #include "beneficiary/domain/tests/bos_images.h"
 #include "beneficiary/domain/tests/bos_stand_in.h"
 #include "beneficiary/domain/tests/random.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary {
 namespace {

@@ -15,7 +15,7 @@
 #include "beneficiary/domain/topics.h"
 #include "beneficiary/processes/aggregates.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/bus/internal/command_record.h"
 #include "daybook/bus/internal/event_record.h"
 #include "daybook/bus/internal/source_owner.h"

@@ -8,7 +8,7 @@
 
 #include "beneficiary/read_models/internal/compat_order.h"
 #include "beneficiary/read_models/tests/view_log.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "beneficiary/domain/identity.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "beneficiary/read_models/tests/view_log.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "beneficiary/domain/beneficiary.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 
 namespace beneficiary {
 

@@ -18,8 +18,8 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/json/masked_json.h"
 #include "daybook/app/internal/json/status_json.h"
-#include "daybook/app/internal/long_reads.h"
 #include "daybook/app/local_only.h"
+#include "daybook/app/long_reads.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/shape.h"
@@ -27,7 +27,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/dead_letter.h"
 #include "daybook/bus/internal/dead_letter_mark.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace daybook::app {
 
@@ -301,6 +301,14 @@ void AddDeadLetterPages(std::vector<bus::DeadLetterBox*> boxes, Host& host) {
     }
   }
   host.Keep(std::make_unique<DeadLetterPages>(std::move(boxes))).AddPages(host.pages());
+}
+
+std::map<std::string, std::uint64_t> Host::DeadLetterCounts() const {
+  std::map<std::string, std::uint64_t> counts;
+  for (const bus::DeadLetterBox* const box : dead_letters_) {
+    for (const auto& [place, count] : box->Counts()) counts[place] += count;
+  }
+  return counts;
 }
 
 }  // namespace daybook::app

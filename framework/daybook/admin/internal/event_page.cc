@@ -18,7 +18,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/console/internal/page.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/store/event_store.h"
 
 namespace daybook::app {

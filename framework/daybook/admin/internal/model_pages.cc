@@ -13,7 +13,7 @@
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/projection/internal/rebuilds.h"
 
 namespace daybook::app {

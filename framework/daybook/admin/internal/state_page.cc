@@ -26,7 +26,7 @@
 #include "daybook/console/internal/erased_in_files.h"
 #include "daybook/console/internal/source.h"
 #include "daybook/engine/internal/startup/schema_check.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/process/internal/pending_work.h"
 #include "daybook/store/rocks/rocks_event_reader.h"
 #include "daybook/v1/process.pb.h"

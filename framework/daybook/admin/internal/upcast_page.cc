@@ -17,7 +17,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/engine/internal/engine_core.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 
 namespace daybook::app::internal {

@@ -16,10 +16,10 @@
 #include "daybook/app/engine.h"
 #include "daybook/app/internal/access/admission.h"
 #include "daybook/app/internal/access/query_condition.h"
-#include "daybook/app/internal/long_reads.h"
 #include "daybook/app/internal/operation.h"
 #include "daybook/app/internal/path_template.h"
 #include "daybook/app/internal/service_parts.h"
+#include "daybook/app/long_reads.h"
 #include "daybook/app/pipeline.h"
 
 namespace daybook::app::internal {

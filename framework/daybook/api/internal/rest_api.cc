@@ -23,7 +23,7 @@
 #include "daybook/app/message_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app::internal {

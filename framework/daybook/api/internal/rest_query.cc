@@ -9,7 +9,7 @@
 #include "daybook/api/internal/queries.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/status.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace daybook::app::internal {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "daybook/base/internal/tls.h"
 #include "daybook/observe/internal/admin_endpoints.h"
-#include "daybook/observe/internal/shutdown_signal.h"
+#include "daybook/observe/program.h"
 
 namespace daybook::app {
 

@@ -7,7 +7,7 @@
 
 namespace daybook::app {
 
-// Asks every check once a second, because some of them look at how things move (observe/internal/lag_watch.h). Logs
+// Asks every check once a second, because some of them look at how things move (observe/lag_watch.h). Logs
 // when the process becomes ready, when it is not ready any longer, and when the checks that fail are other ones.
 //
 //   HealthWatch watch(host.health());

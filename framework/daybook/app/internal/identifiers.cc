@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/json/base64.h"
 #include "daybook/base/hash.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
 
 namespace daybook::app {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace daybook::app::internal {
 

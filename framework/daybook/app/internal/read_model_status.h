@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "daybook/app/internal/metrics/lag_board.h"
 #include "daybook/base/clock.h"
-#include "daybook/observe/internal/lag_watch.h"
+#include "daybook/observe/lag_watch.h"
 #include "daybook/observe/metrics.h"
 #include "daybook/projection/projector.h"
 

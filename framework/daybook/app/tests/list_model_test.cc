@@ -18,7 +18,7 @@
 #include "absl/strings/str_split.h"
 #include "daybook/app/tests/courses.h"
 #include "daybook/host/internal/verify.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/internal/seeded_bug.h"
 

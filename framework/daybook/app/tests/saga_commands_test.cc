@@ -9,7 +9,7 @@
 
 #include "daybook/app/tests/account_sagas.h"
 #include "daybook/app/tests/order_saga.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/process/internal/process_aggregate.h"
 

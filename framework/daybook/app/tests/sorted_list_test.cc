@@ -8,7 +8,7 @@
 #include "daybook/api/internal/lists/text_folding.h"
 #include "daybook/app/tests/courses.h"
 #include "daybook/host/internal/verify.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace daybook::app::owned {
 namespace {

@@ -11,7 +11,7 @@
 #include "daybook/auth/internal/json_members.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace daybook::auth::internal {
 namespace {

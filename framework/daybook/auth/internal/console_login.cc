@@ -24,12 +24,13 @@
 #include "daybook/auth/internal/console_sessions.h"
 #include "daybook/auth/internal/json_members.h"
 #include "daybook/auth/internal/sealed_cookie.h"
+#include "daybook/base/config.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/seal.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace daybook::auth::internal {
 namespace {

@@ -9,8 +9,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/config.h"
 #include "daybook/base/hash.h"
-#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/status.h"
 
 namespace daybook {

@@ -11,9 +11,9 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/trace_context.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
 
 namespace daybook {
 

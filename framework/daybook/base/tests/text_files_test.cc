@@ -10,7 +10,6 @@
 #include "absl/strings/str_replace.h"
 #include "daybook/base/config.h"
 #include "daybook/base/internal/peer_secret.h"
-#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/internal/tls.h"
 #include "daybook/testing/internal/test_certificates.h"

@@ -1,4 +1,4 @@
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 
 #include <gtest/gtest.h>
 #include <sys/wait.h>

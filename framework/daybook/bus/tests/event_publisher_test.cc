@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "daybook/base/internal/trace.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/bus/internal/send_and_wait.h"
 #include "daybook/bus/internal/state_record.h"
 #include "daybook/bus/tests/crashing_bus.h"

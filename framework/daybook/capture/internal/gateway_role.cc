@@ -20,7 +20,7 @@
 #include "daybook/capture/internal/live_part.h"
 #include "daybook/erasure/internal/start.h"
 #include "daybook/store/internal/data_layout.h"
-#include "daybook/topics/internal/kafka_settings.h"
+#include "daybook/topics/client.h"
 
 DAYBOOK_FLAG(bool, gateway_only, "Gateway", false,
              "run as a gateway, which has no log and no API, and publishes the captured changes as commands");

@@ -21,7 +21,7 @@
 #include "daybook/capture/internal/incomplete_page.h"
 #include "daybook/capture/internal/missing_rows_page.h"
 #include "daybook/capture/internal/source_watch.h"
-#include "daybook/observe/internal/lag_watch.h"
+#include "daybook/observe/lag_watch.h"
 #include "daybook/topics/internal/bus_figures.h"
 #include "daybook/topics/internal/topic_copies.h"
 

@@ -16,7 +16,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/capture/internal/missing_rows.h"
 #include "daybook/capture/internal/running_missing_rows.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace daybook::capture {
 

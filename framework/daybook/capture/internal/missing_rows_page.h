@@ -2,7 +2,7 @@
 #define DAYBOOK_CAPTURE_INTERNAL_MISSING_ROWS_PAGE_H_
 
 #include "absl/status/statusor.h"
-#include "daybook/app/internal/long_reads.h"
+#include "daybook/app/long_reads.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/capture/internal/live_gateway.h"
 #include "daybook/http/router.h"

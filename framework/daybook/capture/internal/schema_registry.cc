@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "daybook/base/config.h"
 #include "daybook/base/status.h"
 #include "daybook/capture/internal/avro_schema.h"
 

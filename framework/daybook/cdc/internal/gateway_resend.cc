@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/status.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/cdc/internal/gateway_impl.h"
 
 namespace daybook::cdc {

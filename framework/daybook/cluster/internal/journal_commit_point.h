@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/bus/internal/membership.h"
 #include "daybook/bus/internal/producer.h"
 #include "daybook/cluster/internal/follower.h"

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/core/timestamp.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/projection/read_model.h"
 
 // Interprets keys and times as people type or paste them. Thread safety: free functions.

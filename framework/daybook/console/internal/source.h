@@ -18,7 +18,7 @@
 #include "absl/status/statusor.h"
 #include "daybook/codec/upcasters.h"
 #include "daybook/core/recorded.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/http/request.h"
 #include "daybook/http/responder.h"
 #include "daybook/projection/read_model.h"

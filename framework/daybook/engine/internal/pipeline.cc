@@ -14,10 +14,10 @@
 #include "daybook/app/internal/read_model_status.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/check.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/engine/internal/engine_core.h"
 
 namespace daybook::app {

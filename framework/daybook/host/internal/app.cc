@@ -27,8 +27,8 @@
 #include "daybook/engine/internal/upgrade/waiting_work.h"
 #include "daybook/host/internal/assembly.h"
 #include "daybook/host/internal/store_repair.h"
-#include "daybook/observe/internal/lag_watch.h"
 #include "daybook/observe/internal/private_files.h"
+#include "daybook/observe/lag_watch.h"
 #include "daybook/store/internal/data_layout.h"
 #include "daybook/store/rocks/internal/log_folder.h"
 

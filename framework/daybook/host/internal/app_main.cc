@@ -15,7 +15,7 @@
 #include "daybook/host/internal/assembly.h"
 #include "daybook/host/internal/plan_upgrade.h"
 #include "daybook/host/internal/verify.h"
-#include "daybook/observe/internal/program.h"
+#include "daybook/observe/internal/run_program.h"
 
 namespace daybook {
 

@@ -14,7 +14,7 @@
 #include "daybook/host/internal/tracing.h"
 #include "daybook/observe/internal/long_start.h"
 #include "daybook/observe/internal/program_settings.h"
-#include "daybook/observe/internal/shutdown_signal.h"
+#include "daybook/observe/program.h"
 
 namespace daybook {
 namespace app {

@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/base/config.h"
 #include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/environment.h"
 #include "daybook/base/internal/peer_secret.h"
-#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/internal/url.h"
 #include "daybook/base/status.h"
 

@@ -15,7 +15,7 @@
 #include "absl/strings/strip.h"
 #include "daybook/base/internal/environment.h"
 #include "daybook/base/internal/url.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace daybook::http::internal {
 namespace {

@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/config.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/kafka/internal/handles.h"

@@ -12,7 +12,7 @@
 
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/check.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 
 namespace daybook::testing {
 namespace {

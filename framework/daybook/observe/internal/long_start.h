@@ -5,7 +5,7 @@
 
 #include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
-#include "daybook/observe/internal/shutdown_signal.h"
+#include "daybook/observe/program.h"
 
 namespace daybook::observe {
 

@@ -8,7 +8,7 @@ namespace daybook::observe {
 // What a process creates from now on is for its own user alone: directories get mode 0700, files 0600. A service keeps
 // personal data, and its directories hold whatever its stores and libraries create there.
 //
-// RunProgram (program.h) calls it. Thread safety: before other threads, because the mask belongs to the whole process.
+// RunProgram calls it. Thread safety: before other threads, because the mask belongs to the whole process.
 void KeepNewFilesPrivate();
 
 // Logs a warning if other users can read what is in `directory`, with the command that ends it. It changes nothing: the

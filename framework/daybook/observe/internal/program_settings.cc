@@ -7,6 +7,7 @@
 #include "daybook/base/internal/url.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/observe/program.h"
 
 DAYBOOK_FLAG(std::string, log_level, "Logging", "info",
              "debug, info, warning or error; messages below this level are omitted");

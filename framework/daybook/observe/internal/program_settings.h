@@ -9,8 +9,8 @@
 
 namespace daybook::observe {
 
-// Where traces go, and how many: the settings trace_endpoint and trace_share. Every program that RunProgram (program.h)
-// runs has them, and log_level.
+// Where traces go, and how many: the settings trace_endpoint and trace_share. Every program that RunProgram
+// (run_program.h) runs has them, and log_level.
 struct TraceSettings {
   std::string address;  // host:port; "" = nowhere
   std::string path;
@@ -23,9 +23,6 @@ absl::StatusOr<TraceSettings> ReadTraceSettings();
 
 // Returns the setting shutdown_delay: how long a program keeps serving after SIGTERM.
 absl::Duration ShutdownDelay();
-
-// Sets the log level, and checks the others. Errors as above. Thread safety: before other threads.
-absl::Status ApplyProgramSettings();
 
 }  // namespace daybook::observe
 

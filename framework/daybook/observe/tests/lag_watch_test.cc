@@ -1,4 +1,4 @@
-#include "daybook/observe/internal/lag_watch.h"
+#include "daybook/observe/lag_watch.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,3 @@
-#include "daybook/observe/internal/shutdown_signal.h"
-
 #include <gtest/gtest.h>
 #include <poll.h>
 #include <signal.h>
@@ -8,6 +6,8 @@
 
 #include <cstdlib>
 #include <thread>
+
+#include "daybook/observe/program.h"
 
 namespace daybook::observe {
 namespace {

@@ -12,6 +12,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
 #include "daybook/observe/internal/program_settings.h"
+#include "daybook/observe/program.h"
 
 DAYBOOK_DECLARE_FLAG(std::string, log_level);
 DAYBOOK_DECLARE_FLAG(std::string, trace_endpoint);

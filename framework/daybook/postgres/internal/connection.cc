@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/config.h"
 #include "daybook/base/internal/hex.h"
-#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/status.h"
 
 namespace daybook::postgres::internal {

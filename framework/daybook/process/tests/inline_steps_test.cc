@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/process/tests/bank.h"
 #include "daybook/runtime/command_batch.h"

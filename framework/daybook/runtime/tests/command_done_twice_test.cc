@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/runtime/tests/harness.h"
 #include "daybook/testing/internal/data_fault.h"
 #include "daybook/testing/internal/seeded_bug.h"

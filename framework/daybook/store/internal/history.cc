@@ -14,8 +14,8 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/base/internal/hex.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
 
 namespace daybook::store::internal {
 

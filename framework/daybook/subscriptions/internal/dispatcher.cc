@@ -11,9 +11,9 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/trace.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 #include "daybook/subscriptions/internal/filter.h"
 

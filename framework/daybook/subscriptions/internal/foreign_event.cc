@@ -10,8 +10,8 @@
 #include "daybook/app/internal/json/json_text.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/internal/trace_context.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/subscriptions/internal/listener_source.h"
 
 namespace daybook::subscriptions {

@@ -23,8 +23,8 @@
 #include "daybook/base/status.h"
 #include "daybook/bus/internal/event_record.h"
 #include "daybook/cloudevents/internal/binary_mode.h"
-#include "daybook/http/internal/query.h"
 #include "daybook/http/internal/response_stream.h"
+#include "daybook/http/query.h"
 #include "daybook/subscriptions/internal/page_pace.h"
 #include "daybook/v1/subscriptions.pb.h"
 

@@ -10,7 +10,7 @@
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/reason.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 #include "daybook/subscriptions/internal/listener_marks.h"
 
 namespace daybook::subscriptions::internal {

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/testing/internal/bus_cases.h"
 #include "daybook/testing/internal/data_fault.h"
 

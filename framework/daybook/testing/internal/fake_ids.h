@@ -5,7 +5,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/core/uuid.h"
 
 namespace daybook::testing {

@@ -16,9 +16,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/strings.h"
 #include "daybook/base/tests/files.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/store/internal/history_file.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/store/rocks/rocks_key_value.h"

@@ -10,11 +10,12 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/config.h"
 #include "daybook/base/internal/secret_file.h"
 #include "daybook/base/internal/url.h"
 #include "daybook/base/status.h"
-#include "daybook/http/internal/query.h"
 #include "daybook/http/internal/send_and_wait.h"
+#include "daybook/http/query.h"
 
 namespace daybook::topics::internal {
 namespace {

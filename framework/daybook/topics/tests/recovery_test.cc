@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/reason.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/bus/internal/event_record.h"
 #include "daybook/bus/internal/topic_event_source.h"
 #include "daybook/engine/internal/command_gate.h"

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/synchronization/notification.h"
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/runtime/tests/named.h"
 #include "daybook/store/rocks/rocks_event_store.h"

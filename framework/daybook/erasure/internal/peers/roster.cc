@@ -7,9 +7,9 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/host_name.h"
 #include "daybook/base/internal/text_file.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
 #include "google/protobuf/text_format.h"
 
 namespace daybook::erasure::internal {

@@ -9,12 +9,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/internal/json/status_json.h"
-#include "daybook/app/internal/long_reads.h"
 #include "daybook/app/local_only.h"
+#include "daybook/app/long_reads.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 namespace daybook::erasure::internal {
 namespace {

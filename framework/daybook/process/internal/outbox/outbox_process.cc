@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "daybook/base/internal/uuid_source.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/codec/internal/personal_data.h"
 
 namespace daybook::process::internal {

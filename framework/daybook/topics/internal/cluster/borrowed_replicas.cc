@@ -15,9 +15,9 @@
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/seal.h"
 #include "daybook/base/internal/text_file.h"
-#include "daybook/base/internal/uuid_source.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/uuid_source.h"
 #include "daybook/store/rocks/internal/directory_check.h"
 
 namespace daybook::topics::internal {

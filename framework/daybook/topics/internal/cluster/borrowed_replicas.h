@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/app/host.h"
-#include "daybook/app/internal/long_reads.h"
+#include "daybook/app/long_reads.h"
 #include "daybook/base/internal/periodic_task.h"
 #include "daybook/bus/internal/bus.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"

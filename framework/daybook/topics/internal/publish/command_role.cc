@@ -13,7 +13,7 @@
 #include "daybook/engine/internal/command_gate.h"
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/peer_channel.h"
-#include "daybook/observe/internal/lag_watch.h"
+#include "daybook/observe/lag_watch.h"
 #include "daybook/topics/internal/cluster/cluster_log.h"
 #include "daybook/topics/internal/publish/latencies.h"
 #include "daybook/topics/internal/publish/recorded_roles.h"

@@ -15,7 +15,7 @@
 #include "daybook/bus/internal/bus.h"
 #include "daybook/bus/internal/command_consumer.h"
 #include "daybook/bus/internal/command_router.h"
-#include "daybook/observe/internal/lag_watch.h"
+#include "daybook/observe/lag_watch.h"
 #include "daybook/runtime/partition.h"
 #include "daybook/topics/internal/publish/topic_retention.h"
 

@@ -7,7 +7,7 @@
 #include "daybook/base/config.h"
 #include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/status.h"
-#include "daybook/topics/internal/kafka_settings.h"
+#include "daybook/topics/client.h"
 #include "daybook/topics/internal/publish/forget_positions.h"
 #include "daybook/topics/internal/publish/recovery.h"
 

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/config.h"
-#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/status.h"
 
 DAYBOOK_FLAG(

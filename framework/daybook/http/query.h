@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_HTTP_INTERNAL_QUERY_H_
-#define DAYBOOK_HTTP_INTERNAL_QUERY_H_
+#ifndef DAYBOOK_HTTP_QUERY_H_
+#define DAYBOOK_HTTP_QUERY_H_
 
 #include <cstddef>
 #include <optional>
@@ -61,4 +61,4 @@ std::string PercentEncode(std::string_view text);
 
 }  // namespace daybook::http
 
-#endif  // DAYBOOK_HTTP_INTERNAL_QUERY_H_
+#endif  // DAYBOOK_HTTP_QUERY_H_

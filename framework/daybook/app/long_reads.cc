@@ -1,4 +1,4 @@
-#include "daybook/app/internal/long_reads.h"
+#include "daybook/app/long_reads.h"
 
 #include <utility>
 

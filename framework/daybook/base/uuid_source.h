@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_BASE_INTERNAL_UUID_SOURCE_H_
-#define DAYBOOK_BASE_INTERNAL_UUID_SOURCE_H_
+#ifndef DAYBOOK_BASE_UUID_SOURCE_H_
+#define DAYBOOK_BASE_UUID_SOURCE_H_
 
 #include <cstdint>
 #include <optional>
@@ -41,4 +41,4 @@ std::optional<Timestamp> TimeOfUuid(const Uuid& id);
 
 }  // namespace daybook
 
-#endif  // DAYBOOK_BASE_INTERNAL_UUID_SOURCE_H_
+#endif  // DAYBOOK_BASE_UUID_SOURCE_H_

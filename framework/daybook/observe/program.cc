@@ -1,4 +1,4 @@
-#include "daybook/observe/internal/shutdown_signal.h"
+#include "daybook/observe/program.h"
 
 #include <poll.h>
 #include <signal.h>

@@ -1,4 +1,4 @@
-#include "daybook/http/internal/query.h"
+#include "daybook/http/query.h"
 
 #include <algorithm>
 #include <boost/url/encode.hpp>

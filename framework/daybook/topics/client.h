@@ -1,11 +1,15 @@
-#ifndef DAYBOOK_TOPICS_INTERNAL_KAFKA_SETTINGS_H_
-#define DAYBOOK_TOPICS_INTERNAL_KAFKA_SETTINGS_H_
+#ifndef DAYBOOK_TOPICS_CLIENT_H_
+#define DAYBOOK_TOPICS_CLIENT_H_
 
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "daybook/bus/internal/command_consumer.h"
+#include "daybook/bus/internal/dead_letter.h"
+#include "daybook/bus/internal/dead_letter_topics.h"
 #include "daybook/kafka/internal/kafka_bus.h"
 
+// The Kafka client, for topics that have a format of their own. docs/guides/extensions.md lists its types.
 namespace daybook::topics {
 
 // How every process of the service reaches Kafka: the settings kafka_brokers, kafka_ca_file … of the command line, the
@@ -20,4 +24,4 @@ absl::StatusOr<bus::KafkaOptions> ReadKafkaSettings(std::string_view client_id);
 
 }  // namespace daybook::topics
 
-#endif  // DAYBOOK_TOPICS_INTERNAL_KAFKA_SETTINGS_H_
+#endif  // DAYBOOK_TOPICS_CLIENT_H_

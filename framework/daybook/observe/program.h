@@ -1,12 +1,18 @@
-#ifndef DAYBOOK_OBSERVE_INTERNAL_SHUTDOWN_SIGNAL_H_
-#define DAYBOOK_OBSERVE_INTERNAL_SHUTDOWN_SIGNAL_H_
+#ifndef DAYBOOK_OBSERVE_PROGRAM_H_
+#define DAYBOOK_OBSERVE_PROGRAM_H_
 
 #include <memory>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
+// What the `main` of a program without an App needs besides its settings (base/config.h).
 namespace daybook::observe {
+
+// Applies --log_level, and checks the settings for traces and the shutdown. A program that calls it has these settings.
+// kInvalidArgument names a wrong one. Thread safety: before other threads.
+absl::Status ApplyProgramSettings();
 
 // SIGTERM and SIGINT as something that main can wait for.
 //
@@ -51,4 +57,4 @@ class ShutdownSignal {
 
 }  // namespace daybook::observe
 
-#endif  // DAYBOOK_OBSERVE_INTERNAL_SHUTDOWN_SIGNAL_H_
+#endif  // DAYBOOK_OBSERVE_PROGRAM_H_

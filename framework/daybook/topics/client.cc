@@ -1,4 +1,4 @@
-#include "daybook/topics/internal/kafka_settings.h"
+#include "daybook/topics/client.h"
 
 #include <map>
 #include <string>

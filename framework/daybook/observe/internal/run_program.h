@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_OBSERVE_INTERNAL_PROGRAM_H_
-#define DAYBOOK_OBSERVE_INTERNAL_PROGRAM_H_
+#ifndef DAYBOOK_OBSERVE_INTERNAL_RUN_PROGRAM_H_
+#define DAYBOOK_OBSERVE_INTERNAL_RUN_PROGRAM_H_
 
 #include <concepts>
 #include <optional>
@@ -14,7 +14,7 @@
 #include "daybook/observe/internal/long_start.h"
 #include "daybook/observe/internal/private_files.h"
 #include "daybook/observe/internal/program_settings.h"
-#include "daybook/observe/internal/shutdown_signal.h"
+#include "daybook/observe/program.h"
 
 namespace daybook::observe {
 
@@ -79,4 +79,4 @@ absl::Status ServeUntilShutdown(const Settings& settings) {
 
 }  // namespace daybook::observe
 
-#endif  // DAYBOOK_OBSERVE_INTERNAL_PROGRAM_H_
+#endif  // DAYBOOK_OBSERVE_INTERNAL_RUN_PROGRAM_H_

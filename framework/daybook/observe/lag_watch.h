@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_OBSERVE_INTERNAL_LAG_WATCH_H_
-#define DAYBOOK_OBSERVE_INTERNAL_LAG_WATCH_H_
+#ifndef DAYBOOK_OBSERVE_LAG_WATCH_H_
+#define DAYBOOK_OBSERVE_LAG_WATCH_H_
 
 #include <cstdint>
 #include <deque>
@@ -48,4 +48,4 @@ class LagWatch {
 
 }  // namespace daybook::observe
 
-#endif  // DAYBOOK_OBSERVE_INTERNAL_LAG_WATCH_H_
+#endif  // DAYBOOK_OBSERVE_LAG_WATCH_H_

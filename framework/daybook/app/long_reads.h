@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_APP_INTERNAL_LONG_READS_H_
-#define DAYBOOK_APP_INTERNAL_LONG_READS_H_
+#ifndef DAYBOOK_APP_LONG_READS_H_
+#define DAYBOOK_APP_LONG_READS_H_
 
 #include <cstddef>
 #include <deque>
@@ -50,4 +50,4 @@ class LongReads {
 
 }  // namespace daybook::app
 
-#endif  // DAYBOOK_APP_INTERNAL_LONG_READS_H_
+#endif  // DAYBOOK_APP_LONG_READS_H_

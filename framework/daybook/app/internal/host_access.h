@@ -22,6 +22,7 @@ class HostAccess {
 
   // The places that hold the program's data. They are complete at ServeAdmin.
   const std::vector<store::OpenStore>& stores() const { return host_.stores_; }
+  const std::vector<bus::DeadLetterBox*>& dead_letters() const { return host_.dead_letters_; }
   std::vector<DataCopy>& copies() const { return host_.copies_; }
 
   // Makes the admin page /events read `view` instead of the log in this folder.

@@ -62,7 +62,8 @@ TEST_F(QuietSnapshotSweepTest, NeitherAQueuedSnapshotNorOneAtTheStopBringsValues
   ASSERT_EQ(engine().store().WriteSnapshots({*queued}), absl::OkStatus());
   Start(quiet_patients());
 
-  EXPECT_EQ(engine().store().FindSnapshot(stream).value().value_or(*queued).revision, Revision(2));
+  const std::optional<store::SnapshotRow> stored = engine().store().FindSnapshot(stream).value();
+  EXPECT_TRUE(!stored || stored->revision == Revision(2));
   Stop();
   EXPECT_THAT(Traces(), ::testing::IsEmpty());
 }

@@ -134,12 +134,17 @@ TEST_F(ErasedSnapshotTest, ACorrectedErasureReplacesTheSnapshot) {
   ReleasedPatient::keeps_name = false;
   EXPECT_TRUE(StartNewBuild());
   EXPECT_EQ(State().name(), "");
+  EXPECT_EQ(SweepNow().pending(), 0U);
+  EXPECT_THAT(Traces(), IsEmpty());
 }
 
 TEST_F(ErasedSnapshotTest, AnotherEvolveIsFoundAfterTheSweep) {
-  ASSERT_NO_FATAL_FAILURE(AdmitAndForget(Revision(2)));
-  EXPECT_FALSE(StartNewBuild());
+  Start(NewApp(Revision(3)));
+  ASSERT_TRUE(Admit("a", kName));
+  Forget("a");
   EXPECT_EQ(SweepNow().pending(), 0U);
+  ASSERT_TRUE(Admit("a", "Another Name"));
+  ASSERT_TRUE(testing::Eventually([&] { return engine().partition().stats().snapshots_written == 1; }));
   EXPECT_FALSE(StartNewBuild());
   Stop();
   ReleasedPatient::ward_prefix = "south-";

@@ -71,16 +71,14 @@ absl::Status RocksEventStore::DeleteSnapshots(StreamRevisions streams) {
     const absl::MutexLock lock(&snapshot_mu_);
     snapshot_floors_ = streams;
   }
-  std::vector<std::string> outdated;
+  std::vector<std::string> stored;
   for (const auto& [stream, revision] : streams) {
     DAYBOOK_ASSIGN_OR_RETURN(const std::optional<std::string> value, Get(Family::kSnapshots, stream));
-    if (!value) continue;
-    const std::optional<SnapshotRow> row = ParseSnapshot(StreamId::Parse(stream).value_or(StreamId()), *value);
-    if (!row || row->revision < revision) outdated.push_back(stream);
+    if (value) stored.push_back(stream);
   }
-  if (outdated.empty()) return absl::OkStatus();
-  return WriteRows([&](rocksdb::WriteBatch& rows) {  // a newer snapshot may go too, which costs only a replay
-    for (const std::string& stream : outdated) {
+  if (stored.empty()) return absl::OkStatus();
+  return WriteRows([&](rocksdb::WriteBatch& rows) {
+    for (const std::string& stream : stored) {
       DAYBOOK_RETURN_IF_ERROR(FromRocks(rows.Delete(family(Family::kSnapshots), stream), "staging a row"));
     }
     return absl::OkStatus();

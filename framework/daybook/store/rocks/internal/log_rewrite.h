@@ -30,8 +30,8 @@ using NoteChanges = std::map<std::string, std::optional<std::string>>;  // nullo
 // Removes each tag, unless its last event is after the given position.
 absl::Status DeleteTags(EventStore& log, const TagPositions& tags);
 
-// Removes each stream's snapshot if its revision is below the given one. Until the next call, such snapshots are not
-// stored either, because one may still be queued.
+// Removes each stream's snapshot at any revision, because a faulty Evolve can have kept erased values in it. Until the
+// next call, no snapshot below the given revision is stored, because one may still be queued.
 absl::Status DeleteSnapshots(EventStore& log, const StreamRevisions& streams);
 
 // Replaces the type and data of these events. Everything else stays as it is, byte for byte. Only the files that hold

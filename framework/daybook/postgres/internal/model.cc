@@ -237,7 +237,8 @@ absl::Status Model::waiting() const {
 }
 
 void Model::AwaitFirstCheck() const {
-  while (MonotonicNow() < absl::Milliseconds(held_until_ms_.load())) daybook::internal::Sleep(kWriteInterval);
+  while (rows_ != Rows::kUnused && MonotonicNow() < absl::Milliseconds(held_until_ms_.load()))
+    daybook::internal::Sleep(kWriteInterval);
 }
 
 absl::Status Model::BeginRead(Connection& database) const {

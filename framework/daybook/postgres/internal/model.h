@@ -72,7 +72,7 @@ class Model final : public projection::internal::ExternalModel {
   // Opens a query's transaction. kFailedPrecondition: its snapshot lacks something that this process has shown,
   // or that a stalled writer does not write, or the tables do not fit this program.
   absl::Status BeginRead(Connection& database) const;
-  // If the tables were opened too late for the start to wait for their check, this waits instead, for a few seconds.
+  // Waits a few seconds for the tables' first check if the log is small, or if they were opened too late for the start.
   void AwaitFirstCheck() const;
   const RowSecurity& row_security() const { return options_.row_security; }
 

@@ -7,6 +7,7 @@
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
+#include "daybook/engine/internal/upgrade/late_checks.h"
 #include "daybook/postgres/internal/model.h"
 
 namespace daybook::postgres::internal {
@@ -27,8 +28,11 @@ absl::Status Model::Prepare(Connection& database) {
     for (PartitionSync& partition : partitions_) partition.RequireLogEnd();
     for (ShownPositions& positions : shown_) positions.current = 0;
   }
-  if (!has_served_ && MonotonicNow() - started_at_ > kLateOpening)
+  if (!has_served_ && !difference_ && app::internal::HasSmallLog(engine_)) {
+    held_until_ms_ = absl::ToInt64Milliseconds(MonotonicNow() + app::internal::kSmallLogWaitMax);
+  } else if (!has_served_ && MonotonicNow() - started_at_ > kLateOpening) {
     held_until_ms_ = absl::ToInt64Milliseconds(MonotonicNow() + kFirstCheckWait);
+  }
   was_rebuilt_ = record_.was_rebuilt();
   served_generation_ = difference_ ? 0 : generation_;
   has_served_ = has_served_ || !difference_;

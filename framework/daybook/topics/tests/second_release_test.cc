@@ -9,6 +9,7 @@
 #include <optional>
 #include <sstream>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -344,6 +345,24 @@ TEST_F(SecondReleaseTest, AShortStreamIsReplayedUntilTheSampleHasFinished) {
   EXPECT_EQ(Start(), absl::OkStatus());
   EXPECT_EQ(engine_->executor<Stock>().Load("0")->state.balance(), 20);
   gate.Notify();
+  engine_.reset();
+  Stock::sample_gate = nullptr;
+}
+
+TEST_F(SecondReleaseTest, ASmallLogIsComparedBeforeTheStartEvenOnASlowMachine) {
+  absl::Notification gate;
+  Stock::sample_gate = &gate;
+  Stock::factor = 2;
+  std::ofstream(settings_.data_dir + "/folds") << "sampled another\n";
+  absl::Notification has_started;
+  std::jthread slow_machine([&] {
+    has_started.WaitForNotificationWithTimeout(absl::Seconds(2));  // longer than the start waits for a large log
+    gate.Notify();
+  });
+  EXPECT_EQ(Start(), absl::OkStatus());
+  EXPECT_TRUE(gate.HasBeenNotified());
+  has_started.Notify();
+  EXPECT_TRUE(testing::Eventually([&] { return RowOf(0) == 20; }));
   engine_.reset();
   Stock::sample_gate = nullptr;
 }

@@ -1,6 +1,7 @@
 #include "daybook/engine/internal/upgrade/late_checks.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -18,10 +19,20 @@
 namespace daybook::app::internal {
 namespace {
 
-// The start of a new build waits at most this long for the comparison, which runs at full speed meanwhile.
+// With a large log, a new build's start waits at most this long for the comparison, which runs at full speed meanwhile.
 constexpr absl::Duration kStartDelayMax = absl::Milliseconds(1500);
+constexpr std::uint64_t kSmallLogEventsMax = 10'000;
 
 }  // namespace
+
+bool HasSmallLog(Engine& engine) {
+  // A log elsewhere looks empty until it is reached. Data in memory is not compared.
+  if (engine.is_shared() || EngineCore::Of(engine).has_external_events() || engine.directory().path.empty())
+    return false;
+  std::uint64_t events = 0;
+  for (const LogPlace& end : engine.LogEnds()) events += end.position.value();
+  return events <= kSmallLogEventsMax;
+}
 
 LateChecks::LateChecks(const ServiceParts& parts, Engine& engine, std::shared_ptr<PlacementGuard> placement)
     : engine_(engine), placement_(std::move(placement)) {
@@ -54,7 +65,7 @@ void LateChecks::Start() {
         daybook::internal::StartThread("external-checks", [this](const std::stop_token& stop) { RunExternal(stop); });
   }
   if (!is_new_build) return;
-  has_tried_.SleepAtMost(start_deadline_ - MonotonicNow());
+  has_tried_.SleepAtMost(HasSmallLog(engine_) ? kSmallLogWaitMax : start_deadline_ - MonotonicNow());
   if (has_external && !engine_.directory().is_new) has_checked_external_.SleepAtMost(start_deadline_ - MonotonicNow());
 }
 
@@ -84,7 +95,7 @@ void LateChecks::RunExternal(const std::stop_token& stop) {
   absl::Duration pause;
   while (!daybook::internal::WaitForStop(stop, pause)) {
     const absl::Duration begun = MonotonicNow();
-    Pacer pacer(stop, start_deadline_);
+    Pacer pacer = NewPacer(stop);
     const absl::Status checked = folds_->CheckExternalModels(pacer);
     pause = begun < start_deadline_ && !checked.ok() ? absl::Milliseconds(50) : absl::Seconds(1);
     if (checked.ok()) {
@@ -115,9 +126,13 @@ absl::Status LateChecks::Check(const std::stop_token& stop) {
     if (!placed.ok()) Log(LogLevel::kError, "this instance must not serve", {{"error", placed.ToString()}});
     if (!placement_->has_checked_all()) all = absl::UnavailableError("a partition cannot be read");
   }
-  Pacer pacer(stop, start_deadline_);
+  Pacer pacer = NewPacer(stop);
   if (folds_) all.Update(folds_->Check(pacer));
   return all;
+}
+
+Pacer LateChecks::NewPacer(const std::stop_token& stop) const {
+  return {stop, HasSmallLog(engine_) ? MonotonicNow() + kSmallLogWaitMax : start_deadline_};
 }
 
 std::string LateChecks::report() const {

@@ -8,12 +8,21 @@
 #include <thread>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "daybook/app/engine.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/engine/internal/upgrade/fold_watch.h"
+#include "daybook/engine/internal/upgrade/pacer.h"
 #include "daybook/engine/internal/upgrade/placement_guard.h"
 
 namespace daybook::app::internal {
+
+// How long a small log's comparison may hold up the start, or the first queries of an external model.
+inline constexpr absl::Duration kSmallLogWaitMax = absl::Seconds(10);
+
+// Whether this is a single instance with so few events that they are compared at full speed before anything is served.
+// Their number decides, because a throttled machine needs seconds even for a few hundred.
+bool HasSmallLog(Engine& engine);
 
 // Finishes the comparison of a program with its data in the background: the placement in logs that the start could not
 // reach, and what a new build makes of the events.
@@ -24,7 +33,7 @@ class LateChecks {
   // Create it before any state is loaded. `placement` may be null.
   LateChecks(const ServiceParts& parts, Engine& engine, std::shared_ptr<PlacementGuard> placement);
 
-  // For a new build, it blocks until the comparison has ended, but for less than two seconds.
+  // For a new build, it blocks until the comparison has ended, but on a large log for less than two seconds.
   void Start();
   void Stop();
 
@@ -35,6 +44,7 @@ class LateChecks {
   void Run(const std::stop_token& stop);
   void RunExternal(const std::stop_token& stop);
   absl::Status Check(const std::stop_token& stop);
+  Pacer NewPacer(const std::stop_token& stop) const;
 
   Engine& engine_;
   const std::shared_ptr<PlacementGuard> placement_;

@@ -13,6 +13,7 @@ def main() -> int:
             named.update(re.findall(r'"(\w+)"', file.read_text("utf-8")))
         elif file.suffix in (".cc", ".h"):
             seeded.update(re.findall(r'\bSeededBug\("(\w+)"\)', file.read_text("utf-8")))
+    named.update(re.findall(r"--seeded-bug=(\w+)", (ROOT / "tests/system/random/CMakeLists.txt").read_text("utf-8")))
     for name in sorted(seeded - named):
         print(f"no test names the seeded bug {name}")
     print(f"seeded bugs: {len(seeded)}")

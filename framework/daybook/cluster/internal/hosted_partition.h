@@ -42,7 +42,7 @@ class HostedPartition : public runtime::SharedPartition {
 
   // For executors. It stays while leaders and replicas come and go.
   virtual runtime::Partition& partition() = 0;
-  // The replica here, until the pointer is gone. Null: there is none, or it is not complete.
+  // Returns the local replica, or null if it is missing or incomplete. The pointer keeps it open.
   virtual std::shared_ptr<store::EventStore> copy() = 0;
   virtual PartitionState state() const = 0;
   // OK, or why this instance cannot be the leader again before a restart.

@@ -79,7 +79,7 @@ void MovableReplica::Unassign() {
 
 void MovableReplica::Fence(const absl::Status& why) {
   absl::MutexLock lock(&mu_);
-  failure_ = why;  // so no replica is made or removed any more
+  failure_ = why;  // prevents any further creation or removal of a replica
   assigned_.reset();
   if (copy_ != nullptr) copy_->replica->Fence(why);
 }

@@ -61,7 +61,7 @@ struct MovableReplicaOptions {
   std::size_t copies = 2;  // other instances must have this many replicas before this one is removed
   absl::Duration move_after = absl::Minutes(5);
   std::function<std::size_t()> replicas_elsewhere;  // counts their verified replicas now
-  std::shared_ptr<store::EventStore> elsewhere;     // reads while there is no replica here
+  std::shared_ptr<store::EventStore> elsewhere;     // serves reads while there is no local replica
   // Called before a new replica is opened. OK: a peer's files are in place, or the journal has all. May be empty.
   std::function<absl::Status(const std::function<bool()>& is_over)> fetch = {};
   // Called while a new replica catches up. After an error, that replica is deleted. May be empty.

@@ -129,7 +129,7 @@ class ErasedSnapshotTest : public PatientsTest {
 TEST_F(ErasedSnapshotTest, ACorrectedErasureReplacesTheSnapshot) {
   ReleasedPatient::keeps_name = true;
   ASSERT_NO_FATAL_FAILURE(AdmitAndForget(Revision(2)));
-  EXPECT_FALSE(StartNewBuild());  // a blocked erasure is no difference
+  EXPECT_FALSE(StartNewBuild());  // a blocked erasure does not count as a difference
   Stop();
   ReleasedPatient::keeps_name = false;
   EXPECT_TRUE(StartNewBuild());

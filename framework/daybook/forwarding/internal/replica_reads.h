@@ -22,7 +22,7 @@ absl::Status FetchEvents(runtime::Partition& partition, const v1::FetchRequest& 
 absl::Status AwaitReplication(runtime::Partition& partition);
 // kUnavailable, PLACEMENT_DIFFERS: two programs assign a stream to different partitions.
 absl::Status PlacementDiffers(std::string_view category);
-// kUnavailable, NOT_OWNER: there is no replica here.
+// kUnavailable, NOT_OWNER: this instance has no replica of the partition.
 absl::Status NoReplica(std::uint32_t partition);
 
 }  // namespace daybook::forwarding

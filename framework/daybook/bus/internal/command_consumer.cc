@@ -29,8 +29,6 @@ using internal::AnsweredOffsets;
 constexpr absl::Duration kPatience = absl::Milliseconds(100);      // how soon the end is noticed
 constexpr absl::Duration kQueueFullDelay = absl::Milliseconds(5);  // it is the only one that waits, and in order
 constexpr absl::Duration kStoreInterval = absl::Seconds(1);        // for positions that moved without a command
-// A topic that is not there does not say how many partitions it had.
-constexpr std::int32_t kPartitionsLookedFor = 1024;
 
 // Connect's names of where a record failed.
 constexpr std::string_view kUndecodable = "VALUE_CONVERTER";
@@ -238,10 +236,7 @@ absl::Status CommandConsumer::Impl::LoadPositions(Consumer& consumer) {
   for (const std::string& topic : options.topics) {
     const absl::StatusOr<std::int32_t> count = consumer.PartitionCount(topic, options.assign_timeout);
     if (!count.ok() && !absl::IsNotFound(count.status())) return count.status();
-    const std::int32_t looked_for = std::max(count.value_or(0), kPartitionsLookedFor);
-    for (std::int32_t number = 0; number < looked_for; ++number) {
-      DAYBOOK_RETURN_IF_ERROR(positions->Load({topic, BusPartition(number)}));
-    }
+    DAYBOOK_RETURN_IF_ERROR(positions->Load(topic, count.value_or(0)));
   }
   return absl::OkStatus();
 }

@@ -20,6 +20,10 @@ namespace daybook::bus::internal {
 namespace {
 
 constexpr std::size_t kPendingRangesMax = 1024;  // per track; later commands extend the last range
+// A topic that is not there does not say how many partitions it had.
+constexpr std::int32_t kPartitionsLookedFor = 1024;
+// Each look-up of a common start can be a call to a peer. One stale position is enough to reveal a recreated topic.
+constexpr std::int32_t kMissingCommonStartsLookedFor = 16;
 
 Offset OffsetAfter(const std::optional<ReadMark>& mark) { return mark ? mark->offset.Next() : Offset(0); }
 
@@ -74,8 +78,17 @@ absl::Status CommandPositions::LoadCommonStart(const TopicPartition& source) {
   return absl::OkStatus();
 }
 
-absl::Status CommandPositions::Load(const TopicPartition& source) {
-  if (logs_.size() > 1) DAYBOOK_RETURN_IF_ERROR(LoadCommonStart(source));
+absl::Status CommandPositions::Load(const std::string& topic, std::int32_t partitions) {
+  for (std::int32_t number = 0; number < std::max(partitions, kPartitionsLookedFor); ++number) {
+    const TopicPartition source = {topic, BusPartition(number)};
+    if (logs_.size() > 1 && number < partitions + kMissingCommonStartsLookedFor)
+      DAYBOOK_RETURN_IF_ERROR(LoadCommonStart(source));
+    DAYBOOK_RETURN_IF_ERROR(LoadOwnPositions(source));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CommandPositions::LoadOwnPositions(const TopicPartition& source) {
   for (std::size_t log = 0; log < logs_.size(); ++log) {
     if (terms_[log] == 0 && store::IsRemote(logs_[log]->store())) continue;
     absl::StatusOr<std::optional<ReadMark>> stored = ReadStored(source, log);

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -43,8 +44,8 @@ class CommandPositions {
   // `terms` has the term in which this instance leads each log, or 0 to watch it.
   CommandPositions(std::vector<runtime::Partition*> logs, std::vector<std::uint64_t> terms);
 
-  // Reads the stored positions in a topic partition, which need not exist.
-  absl::Status Load(const TopicPartition& source);
+  // Reads the stored positions in a topic that has `partitions` now, and in those that it may have had before.
+  absl::Status Load(const std::string& topic, std::int32_t partitions);
   // Resets the led positions that `select` chooses. The caller must store the returned inputs.
   absl::StatusOr<Inputs> Reset(absl::FunctionRef<absl::StatusOr<bool>(const Start&)> select);
   // Returns where the consumer starts. Call it once, after Load and Reset.
@@ -83,6 +84,7 @@ class CommandPositions {
   std::vector<Track>& TracksOf(const TopicPartition& source);
   Track NewTrack(const TopicPartition& source, std::size_t log, std::optional<ReadMark> stored) const;
   absl::StatusOr<std::optional<ReadMark>> ReadStored(const TopicPartition& source, std::size_t log) const;
+  absl::Status LoadOwnPositions(const TopicPartition& source);
   absl::Status LoadCommonStart(const TopicPartition& source);
   ReadMark CommonStart(const TopicPartition& source) const;
   void DropExecuted(const TopicPartition& source, std::size_t log, std::deque<Pending>& pending) const;

@@ -10,12 +10,14 @@
 
 #include "absl/synchronization/notification.h"
 #include "daybook/base/reason.h"
+#include "daybook/bus/internal/command_positions.h"
 #include "daybook/bus/internal/direct_capture.h"
 #include "daybook/bus/internal/fixed_input.h"
 #include "daybook/bus/memory/internal/memory_bus.h"
 #include "daybook/runtime/internal/partition_set.h"
 #include "daybook/runtime/internal/standing_partition.h"
 #include "daybook/runtime/tests/harness.h"
+#include "daybook/runtime/tests/passing_store.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/subscriptions/tests/listening.h"
 #include "daybook/testing/internal/data_fault.h"
@@ -246,6 +248,29 @@ class ConsumingTest : public ::testing::Test {
   std::string actor_ = "shop";
   Orders sent_;
 };
+
+// With --copies, the first partition may be on a peer, and commands wait for these look-ups after each failover.
+TEST(CommandPositionsTest, OtherPartitionsCauseFewLookUpsInTheFirstOne) {
+  struct CountingStore : runtime::PassingStore {
+    using PassingStore::PassingStore;
+    absl::StatusOr<std::optional<std::string>> FindInputPosition(std::string_view source) override {
+      ++look_ups;
+      return PassingStore::FindInputPosition(source);
+    }
+    int look_ups = 0;
+  };
+  const auto count_look_ups = [](std::size_t logs) {
+    const std::array stores = {store::NewMemoryEventStore(), store::NewMemoryEventStore()};
+    CountingStore counting(*stores[0]);
+    runtime::StandingPartition first({.partition = PartitionId(0)}, counting);
+    runtime::StandingPartition second({.partition = PartitionId(1)}, *stores[1]);
+    std::vector<runtime::Partition*> parts = {&first, &second};
+    parts.resize(logs);
+    EXPECT_EQ(bus::internal::CommandPositions(parts, {0, 0}).Load(kCommands, 3), absl::OkStatus());
+    return counting.look_ups;
+  };
+  EXPECT_LT(count_look_ups(2) - count_look_ups(1), 32);
+}
 
 TEST_F(ConsumingTest, SeveralPartitionsResumeWithoutRepeatsAndDeadLetterOnce) {
   const auto engine = Open();

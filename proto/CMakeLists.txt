@@ -6,7 +6,8 @@ endif()
 # One library per package family; each .proto is compiled once.
 daybook_add_protos(daybook_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}
   PROTOS daybook/v1/command_source.proto daybook/v1/envelope.proto daybook/v1/outcome.proto daybook/v1/process.proto
-         daybook/v1/options.proto daybook/v1/saga.proto daybook/v1/stored_schemas.proto daybook/v1/ticks.proto)
+         daybook/v1/options.proto daybook/v1/saga.proto daybook/v1/stored_schemas.proto daybook/v1/ticks.proto
+         daybook/v1/row_sample.proto)
 add_library(daybook::proto ALIAS daybook_proto)
 set_target_properties(daybook_proto PROPERTIES EXPORT_NAME proto)
 

@@ -61,6 +61,8 @@ def count(service: Service, steps: int, keep: pathlib.Path | None) -> Figures:
             continue
         number = int(path.name.rpartition("-")[2])
         name = names.get(number, "ended")
+        if name == "row-sample":  # its work depends on the time, and not on the units
+            continue
         figures["in models" if name.startswith("p:") else "instructions"][name] += instructions / units
         figures["allocations"][name] += allocations / units
         if keep:

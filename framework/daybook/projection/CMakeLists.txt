@@ -9,6 +9,7 @@ daybook_module(projection
           internal/replay.cc internal/row_digest.cc internal/row_index.cc internal/spare_build.cc
           internal/staged_writer.cc internal/stored_state.cc internal/term_merge.cc internal/versions.cc
           internal/word_index.cc internal/worker.cc internal/worker_parked.cc internal/worker_partial.cc
+          internal/dry_run.cc
   PUBLIC daybook::codec daybook::store absl::any_invocable
   PRIVATE absl::synchronization)
 

@@ -56,6 +56,7 @@ bool IsEmptyDataDirectory(const fs::path& directory) {
                                 name == store::internal::kSupersededFolder || name == codec::kSchemasFile ||
                                 name == store::internal::kObsoleteModelsFile || name == store::internal::kFoldsFile ||
                                 name == store::internal::kTopicRolesFile || name == store::internal::kRegisterFile ||
+                                name == store::internal::kRowSampleFile ||
                                 name.starts_with(store::internal::kHistoryFile) ||
                                 (entry.is_directory(error) && fs::is_empty(entry.path(), error));
     if (!holds_no_store) return false;

@@ -127,8 +127,8 @@ absl::StatusOr<http::Response> Checkpoints::Impl::Make() {
   }
   for (const auto& update : updates) update();
   DAYBOOK_RETURN_IF_ERROR(store::internal::CopyOwnRegister(folder.parent_path(), path));
-  for (const char* const file :
-       {codec::kSchemasFile, store::internal::kObsoleteModelsFile, store::internal::kFoldsFile}) {
+  for (const char* const file : {codec::kSchemasFile, store::internal::kObsoleteModelsFile, store::internal::kFoldsFile,
+                                 store::internal::kRowSampleFile}) {
     std::error_code none;  // not every process keeps it
     fs::copy_file(folder.parent_path() / file, fs::path(path) / file, none);
   }

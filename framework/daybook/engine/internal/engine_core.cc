@@ -81,6 +81,7 @@ absl::Status EngineCore::Start(Engine& engine, ServiceParts parts, EngineOptions
   DAYBOOK_RETURN_IF_ERROR(backend_->Prepare(parts, options));
   if (options.hooks.prepare_erasure) DAYBOOK_RETURN_IF_ERROR(options.hooks.prepare_erasure(engine));
   models_->Start();
+  DAYBOOK_RETURN_IF_ERROR(late_checks_->CheckRowSample());
   // A local log is compared before any command runs. Other logs may not be readable until the backend has started.
   const bool is_local = backend_->kind() == LogBackend::Kind::kLocal;
   if (is_local) late_checks_->Start();

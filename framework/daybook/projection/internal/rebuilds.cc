@@ -98,6 +98,10 @@ bool Rebuilds::HasWrongRows(std::string_view model) const {
   return job != nullptr && job->worker.slot()->Get()->is_wrong;
 }
 
+bool Rebuilds::ServesEarlierRows(std::string_view model) const {
+  return CheckPossible(model).ok() && !Find(model)->is_own && !HasWrongRows(model);
+}
+
 absl::Status Rebuilds::CheckPossible(std::string_view model) const {
   if (!runner_.board.Find(model) || runner_.versions.IsRemoved(model)) {
     return absl::NotFoundError(absl::StrCat("there is no projection ", ToAbsl(model)));
@@ -253,8 +257,8 @@ absl::StatusOr<bool> Rebuilds::HasOtherState(std::string_view model, const Strea
 
 absl::StatusOr<ReplayResult> Rebuilds::CompareWithReplay(std::string_view model, const ReplayOptions& options,
                                                          const std::stop_token& stop) {
+  if (!ServesEarlierRows(model)) return ReplayResult();
   Job* const job = Find(model);
-  if (!CheckPossible(model).ok() || job->is_own || HasWrongRows(model)) return ReplayResult();
   if (StoredCheckpoint(runner_.models, job->worker, 0).parked > 0 && !job->worker.has_retried())
     return absl::UnavailableError("its parked events have not been retried yet");
   std::stop_source interrupt;

@@ -102,6 +102,8 @@ class Rebuilds {
   // Returns false, with one atomic read, unless some rows have been wrong since the start.
   bool has_had_wrong_rows() const { return has_had_wrong_rows_.load(std::memory_order_acquire); }
   bool HasWrongRows(std::string_view model) const;
+  // Returns whether the model serves rows that an earlier process has written, and can be rebuilt.
+  bool ServesEarlierRows(std::string_view model) const;
   // Returns whether the model awaits a rebuild that is forbidden.
   bool StaysWrong(std::string_view model) const { return !forbidden_.ok() && HasWrongRows(model); }
 

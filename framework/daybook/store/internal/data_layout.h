@@ -23,6 +23,7 @@ inline constexpr char kFoldsFile[] = "folds";
 inline constexpr char kHistoryFile[] = "history";
 inline constexpr char kObsoleteModelsFile[] = "obsolete-models";
 inline constexpr char kQuerySourceFile[] = "query-source";
+inline constexpr char kRowSampleFile[] = "row-sample.binpb";
 inline constexpr char kTopicRolesFile[] = "topic-roles";
 inline constexpr char kBackupList[] = "backup.json";                  // see docs/internals/formats/backup.md
 inline constexpr char kRepositoryFile[] = "daybook-repository.json";  // marks a backup repository

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/tests/other_methods.h"
 #include "daybook/engine/internal/upgrade/fold_record.h"
+#include "daybook/engine/internal/upgrade/row_sample.h"
 #include "daybook/projection/states.h"
 #include "daybook/store/rocks/rocks_key_value.h"
 #include "daybook/topics/tests/query_role_fixture.h"
@@ -54,12 +55,15 @@ class QueryReleaseTest : public QueryRoleTest {
     ASSERT_TRUE(side_->BecomesReady());
     path_ = Create(*side_, "a").Header("Location");
   }
-  Node Release(const std::string& suffix, const std::string& address = "", EventsFrom from = EventsFrom::kTopics) {
+  App AppOf(const std::string& suffix, const std::string& address, EventsFrom from = EventsFrom::kTopics) {
     Label::suffix = suffix;
     App declared({.name = "parcels", .about = "Parcels.", .version = "0.1.0"});
     declared.Add<Label>().Project<Labels, Label>().View<Labels, pb::Parcel>("/parcels/{id}");
     declared.With(app::OtherMethodsOf({"daybook_test.v1.Parcels"}));
-    return {QueryApp(address, from, std::move(declared)), Path(name_)};
+    return QueryApp(address, from, std::move(declared));
+  }
+  Node Release(const std::string& suffix, const std::string& address = "", EventsFrom from = EventsFrom::kTopics) {
+    return {AppOf(suffix, address, from), Path(name_)};
   }
   // Makes the next start take this program for a new build.
   void ForgetSample() const {
@@ -120,6 +124,22 @@ TEST_F(QueryReleaseTest, AForgottenFoldVersionIsCorrected) {
       EXPECT_THAT(AfterSample(Release(suffix, address, from)).body, HasSubstr(absl::StrCat("Riga", suffix)));
     }
   }
+}
+
+TEST_F(QueryReleaseTest, TheRowSampleRevealsAChangeWithoutTheEvents) {
+  StartWithParcel(1);
+  {
+    const Node query = Release("", options_.address);
+    ASSERT_TRUE(Shows(query, Create(*side_, "b")));
+    ASSERT_EQ(app::internal::RenewRowSample(query.engine(), {}), absl::OkStatus());
+  }
+  ExpireEvents(1);
+  ForgetSample();
+  EXPECT_THAT(AppOf(" East", "").Start(RestrictingSettings(Path(name_))).status().ToString(),
+              AllOf(HasSubstr("makes other rows"), HasSubstr("--writes_address")));
+  EXPECT_TRUE(Shows(Release(""), Create(*side_, "c"))) << "the previous release still works";
+  ForgetSample();
+  EXPECT_THAT(AfterSample(Release(" East", options_.address)).body, HasSubstr("Riga East"));
 }
 
 TEST_F(QueryReleaseTest, TheComparisonReportsExpiredEventsUnlessTheyCanBeRefilled) {

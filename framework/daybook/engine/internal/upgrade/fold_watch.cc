@@ -11,6 +11,7 @@
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/startup/model_rebuilds.h"
+#include "daybook/engine/internal/upgrade/row_sample.h"
 #include "daybook/projection/internal/external_model.h"
 #include "daybook/projection/internal/rebuilds.h"
 #include "daybook/projection/internal/runner_access.h"
@@ -25,6 +26,10 @@ constexpr std::uint64_t kUnsampledSnapshotRevisionMin = 100;
 constexpr char kExternalPassPrefix[] = "external ";
 
 constexpr char kRebuiltNote[] = "this start has rebuilt ";
+
+std::string DescribeOtherRows(const std::string& model) {
+  return absl::StrCat("the read model ", model, ": this program makes other rows of the same events");
+}
 
 }  // namespace
 
@@ -43,6 +48,16 @@ FoldWatch::FoldWatch(const ServiceParts& parts, Engine& engine, std::string prog
     if (is_new_build_) ops->snapshot_revision_min = kUnsampledSnapshotRevisionMin;
     if (!tags_) tags_.emplace(engine, *ops->registry, progress_, std::bind_front(&FoldWatch::NoteRebuild, this));
   }
+}
+
+absl::Status FoldWatch::CheckRowSample() {
+  if (!is_new_build_ || !engine_.conflict().ok()) return absl::OkStatus();
+  absl::Status checked =
+      internal::CheckRowSample(engine_, [this](const std::string& model) { NoteRebuild(DescribeOtherRows(model)); });
+  if (checked.ok() || absl::IsFailedPrecondition(checked)) return checked;
+  Log(LogLevel::kWarning, "the row sample could not be applied; the replay will compare the rows",
+      {{"error", checked.ToString()}});
+  return absl::OkStatus();
 }
 
 absl::Status FoldWatch::Check(Pacer& pacer) {
@@ -108,7 +123,7 @@ absl::Status FoldWatch::CheckAllRows(Pacer& pacer) {
                    : absl::StrCat("the read model ", model, " cannot be compared with this build: ", obstacle));
     if (!result.ok()) continue;
     if (result->verdict == Verdict::kWrong || result->verdict == Verdict::kDifferent)
-      NoteRebuild(absl::StrCat("the read model ", model, ": this program makes other rows of the same events"));
+      NoteRebuild(DescribeOtherRows(model));
     all.Update(progress_.Finish(pass));
   }
   return all;

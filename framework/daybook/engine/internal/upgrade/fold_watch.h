@@ -24,7 +24,7 @@ namespace daybook::app::internal {
 // difference is handled like a raised version, once per build. A query service compares its own rows, and leaves the
 // external models to the command side, which writes them.
 //
-// Thread safety: one thread each for Check, CheckExternalModels and RepairTagsOnDemand; the other methods from any.
+// Thread safety: CheckRowSample first; then one thread each for Check, CheckExternalModels and RepairTagsOnDemand; the other methods from any.
 // The engine outlives it.
 class FoldWatch {
  public:
@@ -33,6 +33,8 @@ class FoldWatch {
 
   // Returns whether another build may have written the data.
   bool is_new_build() const { return is_new_build_; }
+  // For a new build, it rebuilds the models that fail the row sample (row_sample.h). An error must end the start.
+  absl::Status CheckRowSample();
   // Call it again after an error. It skips what it has finished.
   absl::Status Check(Pacer& pacer);
   // Compares the external models that ask for it. They do so again after a restore of their database.

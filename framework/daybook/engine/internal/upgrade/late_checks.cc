@@ -13,6 +13,7 @@
 #include "daybook/base/log.h"
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/log_readers.h"
+#include "daybook/engine/internal/upgrade/row_sample.h"
 #include "daybook/engine/internal/upgrade/upgrade_check.h"
 #include "daybook/projection/internal/runner_access.h"
 
@@ -22,6 +23,9 @@ namespace {
 // With a large log, a new build's start waits at most this long for the comparison, which runs at full speed meanwhile.
 constexpr absl::Duration kStartDelayMax = absl::Milliseconds(1500);
 constexpr std::uint64_t kSmallLogEventsMax = 10'000;
+// The pauses between two row samples double, because a young log changes fastest.
+constexpr absl::Duration kFirstSamplePause = absl::Seconds(10);
+constexpr absl::Duration kSamplePauseMax = absl::Hours(1);
 
 }  // namespace
 
@@ -46,11 +50,22 @@ LateChecks::LateChecks(const ServiceParts& parts, Engine& engine, std::shared_pt
   if (!engine.directory().path.empty()) folds_.emplace(parts, engine, ProgramId());
 }
 
+absl::Status LateChecks::CheckRowSample() {
+  const absl::Duration begun = MonotonicNow();
+  absl::Status checked = folds_ ? folds_->CheckRowSample() : absl::OkStatus();
+  row_sample_took_ = MonotonicNow() - begun;
+  return checked;
+}
+
 void LateChecks::Start() {
   if (placement_ == nullptr && !folds_) return;
   const bool is_new_build = folds_ && folds_->is_new_build();
-  start_deadline_ = MonotonicNow() + kStartDelayMax;
+  start_deadline_ = MonotonicNow() + kStartDelayMax - row_sample_took_;
   thread_ = daybook::internal::StartThread("late-checks", [this](const std::stop_token& stop) { Run(stop); });
+  if (folds_) {
+    sample_thread_ =
+        daybook::internal::StartThread("row-sample", [this](const std::stop_token& stop) { RunSampling(stop); });
+  }
   if (folds_ && !EngineCore::Of(engine_).has_external_events()) {
     tag_thread_ = daybook::internal::StartThread(
         "tag-repair", [this](const std::stop_token& stop) { folds_->RepairTagsOnDemand(stop); });
@@ -111,12 +126,24 @@ void LateChecks::RunExternal(const std::stop_token& stop) {
   }
 }
 
+void LateChecks::RunSampling(const std::stop_token& stop) {
+  for (absl::Duration pause = kFirstSamplePause; !daybook::internal::WaitForStop(stop, pause);
+       pause = std::min(2 * pause, kSamplePauseMax)) {
+    if (!engine_.conflict().ok()) continue;  // the rows have not been compared with the last sample
+    const absl::Status renewed = RenewRowSample(engine_, stop);
+    if (!renewed.ok() && !stop.stop_requested())
+      Log(LogLevel::kInfo, "the row sample for the next build was not renewed", {{"error", renewed.ToString()}});
+  }
+}
+
 void LateChecks::Stop() {
+  sample_thread_.request_stop();
   external_thread_.request_stop();
   tag_thread_.request_stop();
   thread_ = {};
   tag_thread_ = {};
   external_thread_ = {};
+  sample_thread_ = {};
 }
 
 absl::Status LateChecks::Check(const std::stop_token& stop) {

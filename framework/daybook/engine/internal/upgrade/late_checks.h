@@ -33,6 +33,8 @@ class LateChecks {
   // Create it before any state is loaded. `placement` may be null.
   LateChecks(const ServiceParts& parts, Engine& engine, std::shared_ptr<PlacementGuard> placement);
 
+  // Call it once the read models run, and before Start. It needs no log. An error must end the start.
+  absl::Status CheckRowSample();
   // For a new build, it blocks until the comparison has ended, but on a large log for less than two seconds.
   void Start();
   void Stop();
@@ -43,17 +45,20 @@ class LateChecks {
  private:
   void Run(const std::stop_token& stop);
   void RunExternal(const std::stop_token& stop);
+  void RunSampling(const std::stop_token& stop);
   absl::Status Check(const std::stop_token& stop);
   Pacer NewPacer(const std::stop_token& stop) const;
 
   Engine& engine_;
   const std::shared_ptr<PlacementGuard> placement_;
   std::optional<FoldWatch> folds_;  // unless the data is in memory
-  absl::Duration start_deadline_;   // monotonic
+  absl::Duration row_sample_took_;
+  absl::Duration start_deadline_;  // monotonic
   daybook::internal::Waker has_tried_;
   daybook::internal::Waker has_checked_external_;
   std::jthread thread_;
-  std::jthread tag_thread_;       // look-ups must not wait for a paced pass
+  std::jthread tag_thread_;  // look-ups must not wait for a paced pass
+  std::jthread sample_thread_;
   std::jthread external_thread_;  // a database that is down must not hold up the other checks
 };
 

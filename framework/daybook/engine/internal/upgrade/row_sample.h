@@ -1,0 +1,27 @@
+#ifndef DAYBOOK_ENGINE_INTERNAL_UPGRADE_ROW_SAMPLE_H_
+#define DAYBOOK_ENGINE_INTERNAL_UPGRADE_ROW_SAMPLE_H_
+
+#include <stop_token>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "daybook/app/engine.h"
+
+// Reveals a changed projection before its rows are served. A row can depend on any event, so only a complete replay
+// can be compared with the stored rows. A running build therefore records some streams, and what its projections make
+// of each. The next build applies the same events, and needs no log for that.
+//
+// Thread safety: one thread at a time, once the engine's read models have started.
+namespace daybook::app::internal {
+
+// Replaces the sample if the logs have grown. After an error, the last one stays.
+absl::Status RenewRowSample(Engine& engine, const std::stop_token& stop);
+
+// Rebuilds the embedded read models of which this build makes other rows, and calls `on_rebuild` with each name. The
+// sample then describes this build. kFailedPrecondition: the events for a rebuild have expired; nothing has changed.
+absl::Status CheckRowSample(Engine& engine, absl::FunctionRef<void(const std::string& model)> on_rebuild);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_ENGINE_INTERNAL_UPGRADE_ROW_SAMPLE_H_

@@ -100,6 +100,8 @@ backup:
   init: false
   # After a restore: the timeline that the refused backup names. Quote it.
   acceptTimeline: ""
+  # After a move to another volume or namespace, or after a conflict: the name that the refused backup prints.
+  supersede: ""
   # A sidecar uploads commits to the repository every few seconds. It needs a single instance, and Kubernetes 1.29.
   continuous: false
 

@@ -40,12 +40,12 @@ add_library(daybook_tool_parts STATIC
   repository/segment.cc repository/segment.h repository/stored_register.cc repository/stored_register.h
   repository/upload.cc repository/upload.h repository/forks.cc repository/forks.h repository/recorded_times.cc
   repository/recorded_times.h conflicts.cc conflicts.h folder_conflicts.cc folder_conflicts.h log_ends.cc log_ends.h
-  sagas_command.cc sagas_command.h terminal_text.cc terminal_text.h
+  sagas_command.cc sagas_command.h terminal_text.cc terminal_text.h installation.cc installation.h
   prune_missing_command.cc prune_missing_command.h state_command.cc state_command.h stored_models.cc stored_models.h
   subcommand.cc subcommand.h template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)
 target_link_libraries(daybook_tool_parts PUBLIC daybook::base daybook::http daybook::proto daybook::rocks
   PRIVATE daybook_warnings daybook::codec daybook::console daybook::projection absl::cleanup absl::str_format
-          Boost::json protobuf::libprotobuf)
+          Boost::json Boost::url protobuf::libprotobuf)
 target_compile_definitions(daybook_tool_parts PUBLIC
   DAYBOOK_VERSION="${PROJECT_VERSION}" DAYBOOK_CMAKE_DIR="${CMAKE_INSTALL_LIBDIR}/cmake/Daybook")
 target_compile_definitions(daybook_tool_parts PRIVATE DAYBOOK_CONDA_PREFIX="${DAYBOOK_CONDA_PREFIX}")
@@ -64,7 +64,7 @@ if(DAYBOOK_BUILD_TESTS)
             tests/models_command_test.cc tests/new_command_test.cc tests/project_names_test.cc
             tests/backup_history_test.cc tests/build_environment_test.cc tests/source_check_test.cc
             tests/promote_command_test.cc tests/repository_conflicts_test.cc tests/repository_test.cc
-            tests/subcommand_test.cc
+            tests/installation_test.cc tests/subcommand_test.cc
     DEPS daybook_tool_parts Boost::json daybook::codec protobuf::libprotobuf)
   target_compile_definitions(tool_test PRIVATE DAYBOOK_KEPT_DIR="${PROJECT_SOURCE_DIR}/tests/repo/promise/kept")
 endif()

@@ -175,6 +175,7 @@ absl::StatusOr<Backup> MakeBackup(DataSource& source, const std::string& name, c
   DAYBOOK_ASSIGN_OR_RETURN(const Ruling ruling, AdmitToFolder(next, kind, folder, *split, options));
   DAYBOOK_RETURN_IF_ERROR(CheckIsConsistent(next, options.if_inconsistent, "It was not stored."));
   made.warning = ruling.warning;
+  made.note = ruling.note;
   made.backup = {folder / FolderOf(source.taken_at()), std::move(next.list)};
   made.others = std::move(split->others);
   DAYBOOK_RETURN_IF_ERROR(WriteBackup(source, earlier.empty() ? nullptr : &earlier.back(), made));

@@ -20,6 +20,7 @@ struct Backup {
   std::size_t removed = 0;
   std::vector<FoundBackup> others;  // earlier backups that it does not continue, and that are kept
   std::string warning;              // about an open conflict
+  std::string note;                 // about --supersede
 };
 
 struct BackupOptions {

@@ -53,8 +53,9 @@ In a cluster, back up a running instance that reaches Kafka. Any other backup of
 inconsistent, and is refused. An instance with --copies must be running, and gets the other partitions from its peers.
 
 It refuses a log that lacks events of its read models or of the newest backup. Such a log may be the real one, so
-restores then refuse to choose. A service that was restored or promoted needs --accept_timeline once. Give each service
-a folder or repository of its own.
+restores then refuse to choose. A service that was restored or promoted needs --accept_timeline once. One that was moved
+to another directory or machine looks like a copy, and needs --supersede once. Give each service a folder or repository
+of its own.
 
   --keep=NUMBER           afterwards, remove the oldest backups until this many are left. Backups with data that the new
                           one lacks are kept, and do not count. The last consistent backup is never removed
@@ -93,7 +94,9 @@ void PrintJson(const Backup& made, const std::string& catch_up_error, std::ostre
 }
 
 void PrintBackup(const Backup& made, const std::string& catch_up_error, const Arguments& call, std::ostream& out) {
-  if (!made.warning.empty()) (call.Has("json") ? std::cerr : out) << "Warning: " << made.warning << "\n";
+  std::ostream& remarks = call.Has("json") ? std::cerr : out;
+  if (!made.warning.empty()) remarks << "Warning: " << made.warning << "\n";
+  if (!made.note.empty()) remarks << made.note << "\n";
   if (call.Has("json")) return PrintJson(made, catch_up_error, out);
   const BackupList& list = made.backup.list;
   out << made.backup.path.string() << "\n  " << list.Describe();

@@ -146,7 +146,9 @@ absl::Status CheckTimeline(const FoundBackup& next, SourceKind kind, const Found
     return RefuseBackup(next, "is on a timeline that a restore has abandoned", newest,
                         absl::StrCat("Check which of the two services is in use. ", kUseAnotherFolder));
   }
-  return RefuseBackup(next, "lacks events of the newest backup", newest,
+  const bool has_others = IsAtLeastAsLong(next.list, newest.list);
+  return RefuseBackup(next, absl::StrCat("lacks events of the newest backup", has_others ? ", and has others" : ""),
+                      newest,
                       absl::StrCat("If its log was rolled back by mistake, restore that backup into a new directory. ",
                                    kind == SourceKind::kReplica
                                        ? kUseAnotherFolder
@@ -244,6 +246,11 @@ absl::Status CheckTimelineIsAccepted(const FoundBackup& next, const FoundBackup&
       absl::StrCat(next.list.source, " was restored or promoted, and is on the new timeline ", timeline,
                    ". No backup was made. If it has replaced the service that ", place,
                    " protects, add --accept_timeline=", timeline, ". Back up a trial restore elsewhere"));
+}
+
+std::string DescribeMove(const BackupList& next, SourceKind kind, const BackupList& last) {
+  if (kind != SourceKind::kService || next.logs.empty() || next.timeline() != last.timeline()) return "";
+  return next.installation.DifferenceFrom(last.installation);
 }
 
 absl::StatusOr<EarlierBackups> SplitByHistory(const FoundBackup& next, std::vector<FoundBackup> earlier) {

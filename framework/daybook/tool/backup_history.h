@@ -50,6 +50,10 @@ absl::Status CheckHasBegunTimeline(const FoundBackup& next, SourceKind kind);
 absl::Status CheckTimelineIsAccepted(const FoundBackup& next, const FoundBackup& newest, const std::string& accepted,
                                      const std::string& place);
 
+// Returns a clause that shows that `next` is of a copy of the service of `last`, or that this service was moved; or "".
+// Any instance of a cluster may be backed up, and a new timeline is accepted separately.
+std::string DescribeMove(const BackupList& next, SourceKind kind, const BackupList& last);
+
 struct EarlierBackups {
   std::vector<FoundBackup> continued;  // by `next`; the oldest first
   std::vector<FoundBackup> others;     // they may have data that `next` lacks

@@ -127,6 +127,9 @@ absl::StatusOr<std::uint64_t> AddPeerFiles(DataSource& source, const FoundBackup
 absl::StatusOr<FoundBackup> DescribeSource(const DataSource& source, const std::string& name) {
   absl::StatusOr<FoundBackup> next = ListSource(source, name);
   if (absl::IsDataLoss(next.status())) return SourceIsDamaged(next.status().message());
+  DAYBOOK_RETURN_IF_ERROR(next.status());
+  const absl::StatusOr<BackupList> backup = ReadBackupList(source.origin());  // the source can be a backup
+  next->list.installation = backup.ok() ? backup->installation : Installation::Of(DataDirectoryOf(source), name);
   return next;
 }
 

@@ -147,7 +147,7 @@ const Conflict* Conflicts::Disputing(const BackupList& backup) const {
 absl::StatusOr<Ruling> Conflicts::Rule(const FoundBackup& next, const Rival& rival, const std::string& supersede,
                                        const std::string& place) const {
   bool is_refused = rival.relation != Rival::Relation::kContinued;
-  if (!is_refused && by_name_.empty()) return Ruling();
+  if (!is_refused && by_name_.empty() && rival.move.empty() && supersede.empty()) return Ruling();
   DAYBOOK_ASSIGN_OR_RETURN(const BackupLogs logs, BackupLogs::Open(next));
   bool is_news = rival.relation == Rival::Relation::kDisputed;
   bool is_chosen = false;
@@ -162,22 +162,32 @@ absl::StatusOr<Ruling> Conflicts::Rule(const FoundBackup& next, const Rival& riv
     if (conflict.state == ConflictState::kOpen && conflict.name == supersede) is_chosen = true;
   }
   const Conflict own = NewConflict(next.list, rival);
-  if (is_chosen || (is_refused && rival.name == supersede)) {
+  const bool needs_choice = is_refused || !rival.move.empty();
+  if (is_chosen || (needs_choice && rival.name == supersede)) {
     if (is_refused && !by_name_.contains(own.name)) conflicts.push_back(own);
     DAYBOOK_ASSIGN_OR_RETURN(ConflictRecords records, SettleConflicts(std::move(conflicts), next.list, logs));
-    return Ruling{.records = std::move(records)};
+    return Ruling{
+        .records = std::move(records),
+        .note = absl::StrCat(place, " now protects this service, and refuses its copies. No conflict is open")};
   }
   Ruling ruling = {.is_accepted = !is_refused};
   if (is_news) AddConflictRecord(own, ruling.records);
   const Conflict* const open = is_news ? &own : Disputing(next.list);
   const std::string ignored =
-      supersede.empty()
-          ? ""
-          : absl::StrCat("--supersede has no effect, because no open conflict is named ", supersede, ". ");
-  if (is_refused) {  // a conflict keeps its name while the other side adds backups
-    ruling.advice = ignored + HowToSupersede(next.list, place, open != nullptr ? open->name : rival.name);
+      supersede.empty() ? "" : absl::StrCat("--supersede has no effect, because no dispute is named ", supersede);
+  const std::string prefix = ignored.empty() ? "" : ignored + ". ";
+  // A conflict keeps its name while the other side adds backups.
+  const std::string advice = prefix + HowToSupersede(next.list, place, open != nullptr ? open->name : rival.name);
+  if (is_refused) {
+    ruling.advice = absl::StrCat(open != nullptr ? "Restores now need your choice. " : "", advice);
+  } else if (needs_choice) {
+    return absl::FailedPreconditionError(absl::StrCat(next.list.source, " is a copy of the service that ", place,
+                                                      " protects, or was moved: ", rival.move, ". No backup was made. ",
+                                                      advice));
   } else if (open != nullptr) {
-    ruling.warning = absl::StrCat(ignored, open->Describe(place), ". ", open->HowToSettle(place));
+    ruling.warning = absl::StrCat(prefix, open->Describe(place), ". ", open->HowToSettle(place));
+  } else {
+    ruling.note = ignored;
   }
   return ruling;
 }

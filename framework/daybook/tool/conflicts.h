@@ -19,6 +19,8 @@
 //   1. While a conflict is open, no restore chooses a disputed backup by itself, and no backup is pruned.
 //   2. An operator settles it by backing up the real service. That decides whether the disputed events are real.
 //   3. A log that contradicts such a decision is refused, and records nothing. So records are never removed.
+//   4. A log of another installation is refused until an operator chooses it, even if it has all events. So a copy
+//      cannot take over by writing first.
 namespace daybook::tool {
 
 inline constexpr char kConflictObjects[] = "conflicts/";
@@ -56,6 +58,7 @@ struct Rival {
   LogEnds end = {};
   std::string since = {};  // as in Conflict
   std::string shared = {};
+  std::string move = {};  // see DescribeMove
 };
 
 struct Ruling {
@@ -64,6 +67,7 @@ struct Ruling {
   // The caller stores them before it refuses the backup, or after it has stored it.
   ConflictRecords records = {};
   std::string warning = {};  // for an accepted backup, if a conflict stays open
+  std::string note = {};     // what --supersede has done, unless the warning says that
 };
 
 // The conflicts of a folder or a repository. Thread safety: a value type.
@@ -78,7 +82,7 @@ class Conflicts {
   const Conflict* Disputing(const BackupList& backup) const;
 
   // Decides about a new backup, which has its logs in its path, and its `ordered_at`. `supersede` is the operator's
-  // option, or "".
+  // option, or "". kFailedPrecondition: only invariant 4 refuses it.
   absl::StatusOr<Ruling> Rule(const FoundBackup& next, const Rival& rival, const std::string& supersede,
                               const std::string& place) const;
 

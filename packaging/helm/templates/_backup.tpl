@@ -49,6 +49,9 @@ args:
   {{- with .acceptTimeline }}
   - --accept_timeline={{ . }}
   {{- end }}
+  {{- with .supersede }}
+  - --supersede={{ . }}
+  {{- end }}
   {{- end }}
   - --peer_secret_file=/secrets/peer/secret
   {{- if .Values.tls.adminSecret }}

@@ -39,6 +39,9 @@ spec:
                 - {{ include "daybook.backupAddress" . }}
                 - /backup/{{ .Release.Name }}
                 - --keep={{ int .Values.backup.keep }}
+                {{- with .Values.backup.supersede }}
+                - --supersede={{ . }}
+                {{- end }}
                 {{- with .Values.backup.acceptTimeline }}
                 - --accept_timeline={{ . }}
                 {{- end }}

@@ -80,6 +80,10 @@ class ValuesTest(unittest.TestCase):
         job = render({"backup": {"claim": "c", "acceptTimeline": "1f"}})["CronJob/accounts-backup"]
         self.assertIn("--accept_timeline=1f", str(job))
 
+    def test_each_kind_of_backup_confirms_a_move(self) -> None:
+        for backup in ({"claim": "c"}, CONTINUOUS):
+            self.assertIn("--supersede=5f0c", str(render({"backup": backup | {"supersede": "5f0c"}})))
+
     def test_only_init_creates_a_log_and_it_runs_no_service(self) -> None:
         values = {"replicas": 3, "cluster": {"journal": "j"}, "kafka": {"brokers": "k:1"}, "backup": {"claim": "c"}}
         usual, first = render(values), render(values | {"init": True})

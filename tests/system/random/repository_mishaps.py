@@ -33,6 +33,18 @@ SLOW_BYTES = 32 << 10  # rclone writes this much before it slows down
 SLOW_RCLONE = '#!/bin/sh\ncase "$1" in rcat|copyto) export RCLONE_BWLIMIT=1k;; esac\nexec {} "$@"\n'
 
 
+def create_twins(*folders: pathlib.Path) -> None:
+    """Creates folders with one birth time, as copies of a disk have. The file system's clock ticks only every few ms."""
+    while True:
+        for folder in folders:
+            folder.mkdir()
+        births = subprocess.run(["stat", "--format=%w", *folders], check=True, capture_output=True, text=True).stdout
+        if len(set(births.splitlines())) == 1:
+            return
+        for folder in folders:
+            folder.rmdir()
+
+
 class RepositoryMishaps:
     def __init__(self, continuous: ContinuousBackup) -> None:
         self.continuous, self.follower, self.node = continuous, continuous.follower, continuous.node
@@ -55,12 +67,13 @@ class RepositoryMishaps:
             self._renew_repository()
 
     def clone_machine(self, target: int) -> None:
-        """A copy follows into the same repository, and both take a write."""
+        """A copy of the files is refused. A copy of the disk follows into the same repository, and both take a write."""
         order = CLONE_ORDERS[target % len(CLONE_ORDERS)]
         self.report.note(f"the machine is cloned: {order}")
         with self.workload.paused():
             final.await_effects(self.client)
             with self._copy_of_service() as copy:
+                self._confirm_move(copy)
                 with contextlib.closing(self._follower_of(copy)) as follower:
                     self._write_on_both(copy, follower, order)
                 if order == "service first" and self.follower.refusals:
@@ -123,11 +136,14 @@ class RepositoryMishaps:
 
     @contextlib.contextmanager
     def _copy_of_service(self) -> Iterator[Node]:
-        """It reaches no partner, database or broker."""
+        """It reaches no partner, database or broker. The service moves too, so that the two look exactly alike."""
         with self.deployment.other_installation(continuous_backup="true") as copy:
-            with copy.stopped(signal.SIGKILL), self.node.stopped():
+            with copy.stopped(signal.SIGKILL), self.node.stopped(), self.follower.stopped(signal.SIGKILL):
                 shutil.rmtree(copy.data_dir, ignore_errors=True)
-                shutil.copytree(self.node.data_dir, copy.data_dir)
+                with self.node.moved_aside():
+                    create_twins(self.node.data_dir, copy.data_dir)
+                    for folder in (self.node.data_dir, copy.data_dir):
+                        shutil.copytree(f"{self.node.data_dir}.old", folder, dirs_exist_ok=True)
                 copy.flags["partner_url"] = f"http://{HOST}:{copy.ports['cluster']}"
                 if self.deployment.plan.has("topics"):
                     copy.flags["drop_roles"] = "publish_events,consume_commands"
@@ -137,6 +153,18 @@ class RepositoryMishaps:
             yield copy
             copy.close()
         shutil.rmtree(copy.data_dir)
+
+    def _confirm_move(self, copy: Node) -> None:
+        """The repository refuses both new directories, and its restores stay possible."""
+        with self.follower.stopped(signal.SIGKILL):
+            self.report.require(6, "no_start", lambda: self.node.admin("/continuous_backup").status != 200)
+            refusal = tool_problem("backup", copy.address("admin"), self.follower.repository)
+            if "is a copy of the service" not in refusal:
+                self.report.violate(1, "copy_accepted", refusal or "a copy of the files is backed up")
+                raise Abort
+            if problem := self.continuous.restore_problem(None):
+                self.report.violate(1, "backup_damaged", problem)
+            self._supersede_copy(refusal)
 
     def _follower_of(self, copy: Node) -> Follower:
         follower = Follower(copy, self.follower.repository, self.report, "copied-follower")
@@ -190,7 +218,7 @@ class RepositoryMishaps:
         return FOREIGN in run_tool("events", folder / "data", "--stream=wallet", "--json")[0]
 
     def _supersede_copy(self, refusal: str) -> None:
-        """One command, which the restore has named, must give the repository to the real service."""
+        """One command, which the refusal has named, must give the repository to the real service."""
         backup = ("backup", self.node.address("admin"), self.follower.repository)
         with self.follower.stopped(signal.SIGKILL):
             self.report.require(6, "locked_out",

@@ -110,6 +110,7 @@ absl::Status Upload::CheckHistory() {
   const bool has_caught_up = IsAdminAddress(options_.service) && catch_up_error_.empty();
   const bool lags = kind == SourceKind::kReplica && !has_caught_up && succession.is_behind;
   if (lags) succession.rival.relation = Rival::Relation::kExplained;
+  succession.rival.move = DescribeMove(next_.list, kind, catalog_.backups.back().list);
   DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(next_, kind, lags ? catalog_.backups : succession.others));
   DAYBOOK_RETURN_IF_ERROR(
       CheckTimelineIsAccepted(next_, catalog_.backups.back(), options_.accept_timeline, repository_.name()));
@@ -129,9 +130,10 @@ absl::Status Upload::CheckSuccession(Succession succession) {
   if (const absl::Status put = PutConflictRecords(); !put.ok()) {
     return absl::UnavailableError(absl::StrCat(cause, ", and the conflict could not be recorded: ", put.message()));
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      cause, ". If its data was lost or rolled back, restore it into a new directory, or stop it and run `daybook ",
-      "promote`. ", ruling_.advice));
+  return absl::FailedPreconditionError(
+      absl::StrCat(cause, ". ", ruling_.advice,
+                   ". If its data was lost or rolled back, restore it into a new directory instead, or ",
+                   "stop it and run `daybook promote`"));
 }
 
 // The receipt makes the other side's follower read the conflict, and warn of it.
@@ -229,7 +231,9 @@ absl::StatusOr<Backup> Upload::Finish() {
     return absl::UnavailableError(repository_.PathOf(manifest()) + " was written meanwhile. Run the command again");
   DAYBOOK_RETURN_IF_ERROR(PutManifest());
   DAYBOOK_RETURN_IF_ERROR(PutConflictRecords());
-  Backup made = {.backup = {repository_.PathOf(manifest()), std::move(next_.list), true}, .warning = warning()};
+  Backup made = {.backup = {repository_.PathOf(manifest()), std::move(next_.list), true},
+                 .warning = warning(),
+                 .note = ruling_.note};
   for (const auto& [object, file] : added) made.copied_bytes += expected.at(object);
   source_.reset();
   return made;

@@ -127,17 +127,37 @@ TEST_P(BackupHistoryTest, ADirectoryThatWasRolledBackIsRefusedUntilItIsPromoted)
   EXPECT_THAT(Events(), ElementsAre(4, 5));
 }
 
+TEST_P(BackupHistoryTest, ACopyOfTheFilesIsRefusedUntilItIsChosen) {
+  service_.Run(2);
+  AddBackup(service_);
+  const StoredService copy = {Path("copy")};
+  CopyFolder(service_.data, copy.data);
+  copy.Run(3);
+  const std::string refusal = Backup(copy);
+  EXPECT_THAT(refusal, AllOf(HasSubstr("is a copy of the service"), HasSubstr("data directory was created")));
+  EXPECT_EQ(Choice(), "2");
+  ASSERT_EQ(Backup(copy, "--supersede=" + AdvisedName(refusal)), "");
+  ASSERT_EQ(Backup(copy), "");
+  EXPECT_EQ(Choice(), "5");
+}
+
 TEST_P(BackupHistoryTest, ARefusedServiceSupersedesTheBackupsOfItsCopy) {
   service_.Run(2);
   const fs::path shared = AddBackup(service_);
   const StoredService copy = {Path("copy")};
   CopyFolder(service_.data, copy.data);
   copy.Run(3);
-  const fs::path copied = AddBackup(copy);
+  const auto on_copy = [&](const auto& command) {  // an exact copy of the machine
+    SwapContents(service_.data, copy.data);
+    auto result = command();
+    SwapContents(service_.data, copy.data);
+    return result;
+  };
+  const fs::path copied = on_copy([&] { return AddBackup(service_); });
   const std::string advised = AdvisedName(Backup(service_));
   EXPECT_THAT(Choice(), AllOf(HasSubstr("two histories"), HasSubstr(shared.string()), HasSubstr(copied.string())));
   EXPECT_FALSE(FindBackupBefore(backups_, Clock::System().Now()).ok());
-  ASSERT_EQ(Backup(copy), "");
+  ASSERT_EQ(on_copy([&] { return Backup(service_); }), "");
   EXPECT_THAT(out_.str(), HasSubstr("two histories"));
   EXPECT_THAT(Events(), ElementsAre(2, 5, 5)) << "nothing is removed meanwhile";
   Restore(shared, "chosen");
@@ -148,7 +168,7 @@ TEST_P(BackupHistoryTest, ARefusedServiceSupersedesTheBackupsOfItsCopy) {
   for (const int events : {0, 1}) {
     service_.Run(events);
     ASSERT_EQ(Backup(service_), "");
-    EXPECT_THAT(Backup(copy), HasSubstr("No backup was made"));
+    EXPECT_THAT(on_copy([&] { return Backup(service_); }), HasSubstr("No backup was made"));
     EXPECT_EQ(Choice(), std::to_string(2 + events));
   }
 }

@@ -30,6 +30,36 @@ TEST_F(RepositoryTest, ALogThatLacksTheEventsOfSegmentsIsRefused) {
   EXPECT_THAT(std::string(refused.message()), AllOf(HasSubstr("does not continue span"), HasSubstr("promote")));
 }
 
+TEST_F(RepositoryTest, ACopyOfTheFilesCannotTakeOverByWritingFirst) {
+  AddBase();
+  const StoredService copy = {Path("copy")};
+  CopyFolder(service_.data, copy.data);
+  copy.Run(3);
+  const absl::Status refused = Upload::Prepare(repository_, {.service = copy.data}).status();
+  EXPECT_TRUE(IsBackupRefusal(refused));
+  EXPECT_THAT(std::string(refused.message()), HasSubstr("is a copy of the service"));
+  EXPECT_EQ(Restore(), "1");
+  AddSegment(1);
+  AddBase();
+  EXPECT_EQ(Restore(), "2");
+}
+
+TEST_F(RepositoryTest, AMovedServiceIsConfirmedOnce) {
+  AddBase();
+  AddSegment(1);
+  fs::rename(service_.data, Path("old"));
+  CopyFolder(Path("old"), service_.data);
+  StartChain();
+  const absl::StatusOr<Backup> confirmed = BackUp(repository_, {.supersede = AdvisedName(BaseRefusal())});
+  ASSERT_EQ(confirmed.status(), absl::OkStatus());
+  EXPECT_THAT(confirmed->note, HasSubstr("now protects this service"));
+  EXPECT_TRUE(IsBackupRefusal(Upload::Prepare(repository_, {.service = Path("old")}).status()));
+  AddBase();
+  AddSegment(1);
+  EXPECT_EQ(Restore(), "3");
+  EXPECT_THAT(BackUp(repository_, {.supersede = "2026"}).value().note, HasSubstr("has no effect"));
+}
+
 TEST_F(RepositoryTest, AForkIsNeitherRestoredNorContinuedUntilTheOperatorChooses) {
   AddBase();
   const Timestamp shared = AddSegment(1).until;
@@ -209,7 +239,7 @@ TEST_F(RepositoryTest, AConflictNamesTheHostAndAMistypedChoice) {
   service_.Run(1);
   AddBase();
   SwitchMachine();
-  const auto is_mistyped = HasSubstr("--supersede has no effect, because no open conflict is named 2026");
+  const auto is_mistyped = HasSubstr("--supersede has no effect, because no dispute is named 2026");
   EXPECT_THAT(std::string(BackUp(repository_, {.supersede = "2026"}).status().message()), is_mistyped);
   EXPECT_THAT(Restore(), HasSubstr(" from host " + daybook::internal::HostName()));
   SwitchMachine();

@@ -153,12 +153,10 @@ class RepositoryTest : public ::testing::Test {
     fs::remove(repository_.PathOf(object));
     std::ofstream(repository_.PathOf(object)) << bytes;
   }
-  // Continues with a copy of the service, which has its own process. A second call returns to the original.
+  // Continues with an exact copy of the machine, which has its own process. A second call returns to the original.
   void SwitchMachine() {
     if (!fs::exists(Path("other"))) CopyFolder(service_.data, Path("other"));
-    fs::rename(service_.data, Path("swapped"));
-    fs::rename(Path("other"), service_.data);
-    fs::rename(Path("swapped"), Path("other"));
+    SwapContents(service_.data, Path("other"));
     std::swap(buffer_, other_buffer_);
     if (buffer_ == nullptr) StartChain();
   }

@@ -22,6 +22,7 @@
 #include "daybook/store/internal/history_file.h"
 #include "daybook/store/rocks/rocks_event_store.h"
 #include "daybook/store/rocks/rocks_key_value.h"
+#include "daybook/testing/temporary_directory.h"
 
 namespace daybook::tool {
 
@@ -81,10 +82,24 @@ struct StoredService {
   }
 };
 
-// Replaces the folder `to` with a copy of `from`.
+inline void MoveContents(const std::filesystem::path& from, const std::filesystem::path& to) {
+  const std::vector<std::filesystem::path> entries(std::filesystem::directory_iterator(from), {});
+  for (const std::filesystem::path& entry : entries) std::filesystem::rename(entry, to / entry.filename());
+}
+
+// Replaces the contents of `to` with a copy of `from`. A folder that exists keeps its birth time, as on a disk image.
 inline void CopyFolder(const std::string& from, const std::string& to) {
-  std::filesystem::remove_all(to);
+  const testing::TemporaryDirectory replaced;
+  if (std::filesystem::exists(to)) MoveContents(to, replaced.path());
   std::filesystem::copy(from, to, std::filesystem::copy_options::recursive);
+}
+
+// Lets the data in `other` appear at `data`, as it does on an exact copy of the machine. A second call undoes that.
+inline void SwapContents(const std::string& data, const std::string& other) {
+  const testing::TemporaryDirectory swapped;
+  MoveContents(data, swapped.path());
+  MoveContents(other, data);
+  MoveContents(swapped.path(), other);
 }
 
 // Returns the value that a message advises for --supersede.

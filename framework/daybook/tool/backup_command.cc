@@ -74,7 +74,7 @@ For a repository:
   --follow                  keep running, and upload commits every few seconds. The service must be a single instance
                             with --continuous_backup. SIGTERM or Ctrl-C uploads the last commits, and ends the command
   --base_every=TIME         with --follow: the time between two base backups, unless the service is idle (default: 1h)
-  --upload_every=TIME       with --follow: how long a commit may wait for its upload (default: 4s)
+  --upload_every=TIME       with --follow: how long commits collect before they are uploaded (default: 4s)
   --retry_refusals          with --follow: never exit because of an error, as a Kubernetes sidecar must not
 )";
 

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/base/hash.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/history.h"
 #include "daybook/store/internal/history_file.h"
@@ -143,8 +144,10 @@ absl::Status CheckTimeline(const FoundBackup& next, SourceKind kind, const Found
     if (HaveSameHistory(next, newest).value_or(!newest.is_in_repository)) return absl::OkStatus();
   }
   if (is_abandoned) {
-    return RefuseBackup(next, "is on a timeline that a restore has abandoned", newest,
-                        absl::StrCat("Check which of the two services is in use. ", kUseAnotherFolder));
+    return RefuseBackup(
+        next, "is on a timeline that a restore has abandoned", newest,
+        absl::StrCat(kUseAnotherFolder, ". If the other timeline was accepted by mistake, stop this service, ",
+                     "run `daybook promote` on its data directory, and accept its new timeline"));
   }
   const bool has_others = IsAtLeastAsLong(next.list, newest.list);
   return RefuseBackup(next, absl::StrCat("lacks events of the newest backup", has_others ? ", and has others" : ""),
@@ -248,9 +251,13 @@ absl::Status CheckTimelineIsAccepted(const FoundBackup& next, const FoundBackup&
                    " protects, add --accept_timeline=", timeline, ". Back up a trial restore elsewhere"));
 }
 
-std::string DescribeMove(const BackupList& next, SourceKind kind, const BackupList& last) {
-  if (kind != SourceKind::kService || next.logs.empty() || next.timeline() != last.timeline()) return "";
-  return next.installation.DifferenceFrom(last.installation);
+std::optional<ServiceMove> FindMove(const BackupList& next, SourceKind kind, const BackupList& last) {
+  const bool is_same_service = HaveSameOrigin(next, last) || (next.identity != 0 && next.identity == last.identity);
+  if (kind != SourceKind::kService || !is_same_service || next.timeline() != last.timeline()) return std::nullopt;
+  std::string evidence = next.installation.DifferenceFrom(last.installation);
+  if (evidence.empty()) return std::nullopt;
+  std::string name = absl::StrCat(absl::Hex(Hash64(evidence), absl::kZeroPad16));
+  return ServiceMove{std::move(evidence), std::move(name)};
 }
 
 absl::StatusOr<EarlierBackups> SplitByHistory(const FoundBackup& next, std::vector<FoundBackup> earlier) {

@@ -2,6 +2,8 @@
 #define DAYBOOK_TOOL_BACKUP_HISTORY_H_
 
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -50,9 +52,13 @@ absl::Status CheckHasBegunTimeline(const FoundBackup& next, SourceKind kind);
 absl::Status CheckTimelineIsAccepted(const FoundBackup& next, const FoundBackup& newest, const std::string& accepted,
                                      const std::string& place);
 
-// Returns a clause that shows that `next` is of a copy of the service of `last`, or that this service was moved; or "".
-// Any instance of a cluster may be backed up, and a new timeline is accepted separately.
-std::string DescribeMove(const BackupList& next, SourceKind kind, const BackupList& last);
+// A service has appeared in another installation: it was moved, or this is a copy.
+struct ServiceMove {
+  std::string evidence;  // a clause
+  std::string name;      // for --supersede; it stays while the same two installations meet
+};
+// Any instance of a cluster may be backed up, and a new timeline is accepted separately, so neither is a move.
+std::optional<ServiceMove> FindMove(const BackupList& next, SourceKind kind, const BackupList& last);
 
 struct EarlierBackups {
   std::vector<FoundBackup> continued;  // by `next`; the oldest first

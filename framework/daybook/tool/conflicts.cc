@@ -109,8 +109,9 @@ absl::StatusOr<ConflictRecords> SettleConflicts(std::vector<Conflict> conflicts,
 }
 
 std::string HowToSupersede(const BackupList& next, const std::string& place, const std::string& name) {
-  return absl::StrCat("If this service is a copy, back it up elsewhere. If it is the real service, stop the copy's ",
-                      "backups, and run once: daybook backup ", next.source, " ", place, " --supersede=", name);
+  return absl::StrCat(
+      "If this service is a copy, back it up elsewhere. If it is the real service, stop the other side's ",
+      "backups, and run once: daybook backup ", next.source, " ", place, " --supersede=", name);
 }
 
 }  // namespace
@@ -147,9 +148,9 @@ const Conflict* Conflicts::Disputing(const BackupList& backup) const {
 absl::StatusOr<Ruling> Conflicts::Rule(const FoundBackup& next, const Rival& rival, const std::string& supersede,
                                        const std::string& place) const {
   bool is_refused = rival.relation != Rival::Relation::kContinued;
-  if (!is_refused && by_name_.empty() && rival.move.empty() && supersede.empty()) return Ruling();
+  if (!is_refused && by_name_.empty() && !rival.move && supersede.empty()) return Ruling();
   DAYBOOK_ASSIGN_OR_RETURN(const BackupLogs logs, BackupLogs::Open(next));
-  bool is_news = rival.relation == Rival::Relation::kDisputed;
+  bool is_news = rival.relation == Rival::Relation::kDisputed && !rival.move;
   bool is_chosen = false;
   std::vector<Conflict> conflicts;
   for (const Conflict& conflict : by_name_ | std::views::values) {
@@ -162,28 +163,32 @@ absl::StatusOr<Ruling> Conflicts::Rule(const FoundBackup& next, const Rival& riv
     if (conflict.state == ConflictState::kOpen && conflict.name == supersede) is_chosen = true;
   }
   const Conflict own = NewConflict(next.list, rival);
-  const bool needs_choice = is_refused || !rival.move.empty();
-  if (is_chosen || (needs_choice && rival.name == supersede)) {
+  // The confirmation of a move must not give up events that the other side has backed up since.
+  const std::string choice = is_refused ? rival.name : rival.move.value_or(ServiceMove()).name;
+  if (is_chosen || (!choice.empty() && choice == supersede)) {
     if (is_refused && !by_name_.contains(own.name)) conflicts.push_back(own);
     DAYBOOK_ASSIGN_OR_RETURN(ConflictRecords records, SettleConflicts(std::move(conflicts), next.list, logs));
-    return Ruling{
-        .records = std::move(records),
-        .note = absl::StrCat(place, " now protects this service, and refuses its copies. No conflict is open")};
+    return Ruling{.records = std::move(records),
+                  .note = absl::StrCat(place, " now protects this service, and refuses its copies",
+                                       is_refused ? ". Restores ignore the backed-up events that it lacks" : "")};
   }
   Ruling ruling = {.is_accepted = !is_refused};
   if (is_news) AddConflictRecord(own, ruling.records);
   const Conflict* const open = is_news ? &own : Disputing(next.list);
   const std::string ignored =
-      supersede.empty() ? "" : absl::StrCat("--supersede has no effect, because no dispute is named ", supersede);
+      supersede.empty() ? ""
+                        : absl::StrCat("--supersede has no effect, because ", supersede, " is outdated or mistyped");
   const std::string prefix = ignored.empty() ? "" : ignored + ". ";
   // A conflict keeps its name while the other side adds backups.
-  const std::string advice = prefix + HowToSupersede(next.list, place, open != nullptr ? open->name : rival.name);
+  const std::string advice = HowToSupersede(next.list, place, open != nullptr ? open->name : choice);
+  if (rival.move) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        prefix, next.list.source, " is a copy of the service that ", place,
+        " protects, or was moved: ", rival.move->evidence, is_refused ? ". It also lacks backed-up events" : "",
+        ". No backup was made. ", advice, is_refused ? absl::StrCat(". ", kIfRolledBack) : ""));
+  }
   if (is_refused) {
-    ruling.advice = absl::StrCat(open != nullptr ? "Restores now need your choice. " : "", advice);
-  } else if (needs_choice) {
-    return absl::FailedPreconditionError(absl::StrCat(next.list.source, " is a copy of the service that ", place,
-                                                      " protects, or was moved: ", rival.move, ". No backup was made. ",
-                                                      advice));
+    ruling.advice = absl::StrCat(prefix, open != nullptr ? "Restores fail until you choose a side. " : "", advice);
   } else if (open != nullptr) {
     ruling.warning = absl::StrCat(prefix, open->Describe(place), ". ", open->HowToSettle(place));
   } else {

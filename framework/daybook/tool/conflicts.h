@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "daybook/tool/backup_history.h"
 #include "daybook/tool/backup_list.h"
 #include "daybook/tool/log_ends.h"
 
@@ -19,11 +20,14 @@
 //   1. While a conflict is open, no restore chooses a disputed backup by itself, and no backup is pruned.
 //   2. An operator settles it by backing up the real service. That decides whether the disputed events are real.
 //   3. A log that contradicts such a decision is refused, and records nothing. So records are never removed.
-//   4. A log of another installation is refused until an operator chooses it, even if it has all events. So a copy
-//      cannot take over by writing first.
+//   4. A log of another installation is refused until an operator chooses it, even if it has all events. It records
+//      nothing either, so it can neither take over nor hold up the restores.
 namespace daybook::tool {
 
 inline constexpr char kConflictObjects[] = "conflicts/";
+inline constexpr char kIfRolledBack[] =
+    "If its data was lost or rolled back, restore it into a new directory instead, or stop it and run `daybook "
+    "promote`";
 
 // The texts of records, by their names. These start with kConflictObjects.
 using ConflictRecords = std::map<std::string, std::string>;
@@ -58,7 +62,7 @@ struct Rival {
   LogEnds end = {};
   std::string since = {};  // as in Conflict
   std::string shared = {};
-  std::string move = {};  // see DescribeMove
+  std::optional<ServiceMove> move = std::nullopt;
 };
 
 struct Ruling {
@@ -82,7 +86,7 @@ class Conflicts {
   const Conflict* Disputing(const BackupList& backup) const;
 
   // Decides about a new backup, which has its logs in its path, and its `ordered_at`. `supersede` is the operator's
-  // option, or "". kFailedPrecondition: only invariant 4 refuses it.
+  // option, or "". kFailedPrecondition: invariant 4 refuses it.
   absl::StatusOr<Ruling> Rule(const FoundBackup& next, const Rival& rival, const std::string& supersede,
                               const std::string& place) const;
 

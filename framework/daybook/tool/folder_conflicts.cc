@@ -66,7 +66,7 @@ absl::StatusOr<Ruling> AdmitToFolder(FoundBackup& next, SourceKind kind, const s
   std::vector<std::string> superseded = earlier.back().list.supersedes;
   const std::vector<FoundBackup> contradicted = Contradicted(next.list, split.others, superseded);
   Rival rival = may_add.ok() ? Rival{.name = BackupName(newest)} : RivalInFolder(next, newest, split, contradicted);
-  rival.move = DescribeMove(next.list, kind, earlier.back().list);
+  rival.move = FindMove(next.list, kind, earlier.back().list);
   DAYBOOK_ASSIGN_OR_RETURN(const Conflicts conflicts, ReadFolderConflicts(folder));
   DAYBOOK_ASSIGN_OR_RETURN(Ruling ruling, conflicts.Rule(next, rival, options.supersede, folder));
   if (!ruling.is_accepted) {

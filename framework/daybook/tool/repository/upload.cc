@@ -110,7 +110,7 @@ absl::Status Upload::CheckHistory() {
   const bool has_caught_up = IsAdminAddress(options_.service) && catch_up_error_.empty();
   const bool lags = kind == SourceKind::kReplica && !has_caught_up && succession.is_behind;
   if (lags) succession.rival.relation = Rival::Relation::kExplained;
-  succession.rival.move = DescribeMove(next_.list, kind, catalog_.backups.back().list);
+  succession.rival.move = FindMove(next_.list, kind, catalog_.backups.back().list);
   DAYBOOK_RETURN_IF_ERROR(CheckMayAdd(next_, kind, lags ? catalog_.backups : succession.others));
   DAYBOOK_RETURN_IF_ERROR(
       CheckTimelineIsAccepted(next_, catalog_.backups.back(), options_.accept_timeline, repository_.name()));
@@ -130,10 +130,7 @@ absl::Status Upload::CheckSuccession(Succession succession) {
   if (const absl::Status put = PutConflictRecords(); !put.ok()) {
     return absl::UnavailableError(absl::StrCat(cause, ", and the conflict could not be recorded: ", put.message()));
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat(cause, ". ", ruling_.advice,
-                   ". If its data was lost or rolled back, restore it into a new directory instead, or ",
-                   "stop it and run `daybook promote`"));
+  return absl::FailedPreconditionError(absl::StrCat(cause, ". ", ruling_.advice, ". ", kIfRolledBack));
 }
 
 // The receipt makes the other side's follower read the conflict, and warn of it.

@@ -42,6 +42,13 @@ class BackupHistoryTest : public ::testing::TestWithParam<Release> {
     out_.str("");
     return std::string(BackupCommand().run({service.data, backups_, option, "--accept_inconsistent"}, out_).message());
   }
+  // Backs it up as if it were the service's installation.
+  std::string BackupExactCopy(const StoredService& copy) {
+    SwapContents(service_.data, copy.data);
+    std::string refusal = Backup(service_);
+    SwapContents(service_.data, copy.data);
+    return refusal;
+  }
   // Expects a refusal, and follows its advice.
   std::string BackupAsNewTimeline(const StoredService& service) {
     const std::string refusal = Backup(service);
@@ -147,17 +154,13 @@ TEST_P(BackupHistoryTest, ARefusedServiceSupersedesTheBackupsOfItsCopy) {
   const StoredService copy = {Path("copy")};
   CopyFolder(service_.data, copy.data);
   copy.Run(3);
-  const auto on_copy = [&](const auto& command) {  // an exact copy of the machine
-    SwapContents(service_.data, copy.data);
-    auto result = command();
-    SwapContents(service_.data, copy.data);
-    return result;
-  };
-  const fs::path copied = on_copy([&] { return AddBackup(service_); });
+  SwapContents(service_.data, copy.data);
+  const fs::path copied = AddBackup(service_);
+  SwapContents(service_.data, copy.data);
   const std::string advised = AdvisedName(Backup(service_));
   EXPECT_THAT(Choice(), AllOf(HasSubstr("two histories"), HasSubstr(shared.string()), HasSubstr(copied.string())));
   EXPECT_FALSE(FindBackupBefore(backups_, Clock::System().Now()).ok());
-  ASSERT_EQ(on_copy([&] { return Backup(service_); }), "");
+  ASSERT_EQ(BackupExactCopy(copy), "");
   EXPECT_THAT(out_.str(), HasSubstr("two histories"));
   EXPECT_THAT(Events(), ElementsAre(2, 5, 5)) << "nothing is removed meanwhile";
   Restore(shared, "chosen");
@@ -168,7 +171,7 @@ TEST_P(BackupHistoryTest, ARefusedServiceSupersedesTheBackupsOfItsCopy) {
   for (const int events : {0, 1}) {
     service_.Run(events);
     ASSERT_EQ(Backup(service_), "");
-    EXPECT_THAT(on_copy([&] { return Backup(service_); }), HasSubstr("No backup was made"));
+    EXPECT_THAT(BackupExactCopy(copy), HasSubstr("No backup was made"));
     EXPECT_EQ(Choice(), std::to_string(2 + events));
   }
 }
@@ -180,10 +183,10 @@ TEST_P(BackupHistoryTest, TheServiceSettlesTheConflictOfARefusedCopyOnce) {
   service_.Run(1);
   AddBackup(service_, kFuture);
   copy.Run(1);
-  EXPECT_THAT(Backup(copy), HasSubstr("No backup was made"));
+  EXPECT_THAT(BackupExactCopy(copy), HasSubstr("No backup was made"));
   ASSERT_EQ(Backup(service_, "--supersede=" + AdvisedName(Choice())), "");
   copy.Run(1);
-  EXPECT_THAT(Backup(copy), HasSubstr("No backup was made"));
+  EXPECT_THAT(BackupExactCopy(copy), HasSubstr("No backup was made"));
   EXPECT_EQ(Choice(), "3");
 }
 

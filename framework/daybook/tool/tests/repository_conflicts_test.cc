@@ -41,7 +41,10 @@ TEST_F(RepositoryTest, ACopyOfTheFilesCannotTakeOverByWritingFirst) {
   EXPECT_EQ(Restore(), "1");
   AddSegment(1);
   AddBase();
-  EXPECT_EQ(Restore(), "2");
+  const UploadOptions outdated = {.service = copy.data, .supersede = AdvisedName(std::string(refused.message()))};
+  EXPECT_THAT(std::string(Upload::Prepare(repository_, outdated).status().message()),
+              AllOf(HasSubstr("outdated"), HasSubstr("lacks backed-up events")));
+  EXPECT_EQ(Restore(), "2") << "it records no conflict";
 }
 
 TEST_F(RepositoryTest, AMovedServiceIsConfirmedOnce) {
@@ -53,9 +56,9 @@ TEST_F(RepositoryTest, AMovedServiceIsConfirmedOnce) {
   const absl::StatusOr<Backup> confirmed = BackUp(repository_, {.supersede = AdvisedName(BaseRefusal())});
   ASSERT_EQ(confirmed.status(), absl::OkStatus());
   EXPECT_THAT(confirmed->note, HasSubstr("now protects this service"));
-  EXPECT_TRUE(IsBackupRefusal(Upload::Prepare(repository_, {.service = Path("old")}).status()));
   AddBase();
   AddSegment(1);
+  EXPECT_TRUE(IsBackupRefusal(Upload::Prepare(repository_, {.service = Path("old")}).status()));
   EXPECT_EQ(Restore(), "3");
   EXPECT_THAT(BackUp(repository_, {.supersede = "2026"}).value().note, HasSubstr("has no effect"));
 }
@@ -239,7 +242,7 @@ TEST_F(RepositoryTest, AConflictNamesTheHostAndAMistypedChoice) {
   service_.Run(1);
   AddBase();
   SwitchMachine();
-  const auto is_mistyped = HasSubstr("--supersede has no effect, because no dispute is named 2026");
+  const auto is_mistyped = HasSubstr("--supersede has no effect, because 2026 is outdated or mistyped");
   EXPECT_THAT(std::string(BackUp(repository_, {.supersede = "2026"}).status().message()), is_mistyped);
   EXPECT_THAT(Restore(), HasSubstr(" from host " + daybook::internal::HostName()));
   SwitchMachine();

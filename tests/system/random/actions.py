@@ -246,7 +246,10 @@ class Operator:
         def install(features: str, node: Node) -> None:
             node.environment["RANDOM_FEATURES"] = features
             node.program = PROGRAM if features == old else second_build()
+            if change == "forgotten_fold" and self.healed.is_set() and (node.data_dir / "row-sample.binpb").exists():
+                sampled.append(node)
 
+        sampled: list[Node] = []  # this release changes every wallet's row, so any sample reveals it
         deployment, old = self.deployment, " ".join(self.deployment.plan.features)
         deployment.fold = 0 if change.endswith("_fold") else 1
         if not self._roll_out(functools.partial(install, f"{old} {change}"), may_stall=True):
@@ -257,6 +260,9 @@ class Operator:
                     install(old, node)
             deployment.fold = 1
             return
+        for node in sampled:
+            if "as the row sample shows" not in node.log.read_text("utf-8", "replace"):
+                self.report.violate(9, "sample_ignored", f"{node} is ready, but has not used its row sample")
         for node in deployment.spares:
             install(f"{old} {change}", node)
         self.healed.wait()

@@ -52,8 +52,9 @@ FoldWatch::FoldWatch(const ServiceParts& parts, Engine& engine, std::string prog
 
 absl::Status FoldWatch::CheckRowSample() {
   if (!is_new_build_ || !engine_.conflict().ok()) return absl::OkStatus();
-  absl::Status checked =
-      internal::CheckRowSample(engine_, [this](const std::string& model) { NoteRebuild(DescribeOtherRows(model)); });
+  absl::Status checked = internal::CheckRowSample(engine_, [this](const std::string& model) {
+    NoteRebuild(DescribeOtherRows(model) + ", as the row sample shows");
+  });
   if (checked.ok() || absl::IsFailedPrecondition(checked)) return checked;
   Log(LogLevel::kWarning, "the row sample could not be applied; the replay will compare the rows",
       {{"error", checked.ToString()}});

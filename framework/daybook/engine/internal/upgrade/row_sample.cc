@@ -50,6 +50,10 @@ struct ChosenStream {
   }
 };
 
+absl::Status CheckNotStopping(const std::stop_token& stop) {
+  return stop.stop_requested() ? absl::CancelledError("the service is stopping") : absl::OkStatus();
+}
+
 std::string RowSamplePath(const Engine& engine) {
   return absl::StrCat(engine.directory().path, "/", store::internal::kRowSampleFile);
 }
@@ -101,10 +105,11 @@ void SetDigests(Engine& engine, SampleStream& stream) {
 }
 
 // A query service can only follow its events from their start.
-absl::Status VisitFirstEvents(Engine& engine, PartitionId partition, EventVisitor visit) {
+absl::Status VisitFirstEvents(Engine& engine, PartitionId partition, const std::stop_token& stop, EventVisitor visit) {
   projection::EventSource& source = *Rebuilds::Of(engine.models()).runner().sources[partition.value()];
   const Position end = std::min(source.end(), Position(kFirstEventsMax / engine.partitions().size()));
   DAYBOOK_ASSIGN_OR_RETURN(const auto feed, source.Open({}));
+  const std::stop_callback cancel(stop, [&feed] { feed->Cancel(); });
   for (Position reached; reached < end;) {
     DAYBOOK_ASSIGN_OR_RETURN(const std::vector<store::EventView> events, feed->NextBatch({}, kFirstEventsWait));
     if (events.empty()) return absl::UnavailableError("the first events do not arrive");
@@ -115,10 +120,11 @@ absl::Status VisitFirstEvents(Engine& engine, PartitionId partition, EventVisito
 }
 
 // A change often concerns one rare event type, so the result begins with one stream of each type.
-absl::StatusOr<std::vector<ChosenStream>> ChooseRowStreams(Engine& engine) {
+absl::StatusOr<std::vector<ChosenStream>> ChooseRowStreams(Engine& engine, const std::stop_token& stop) {
   EngineCore& core = EngineCore::Of(engine);
   std::map<std::string, std::map<std::uint64_t, ChosenStream>> by_type;  // by hash, so the choice is random
   for (PartitionId partition; partition.value() < engine.partitions().size(); partition = partition.Next()) {
+    DAYBOOK_RETURN_IF_ERROR(CheckNotStopping(stop));
     const auto offer = [&](const store::EventView& event) {
       if (SampledAggregateOf(engine, event.stream) == nullptr) return;
       auto& streams = by_type[std::string(event.type)];
@@ -126,7 +132,7 @@ absl::StatusOr<std::vector<ChosenStream>> ChooseRowStreams(Engine& engine) {
           std::string(event.stream), partition, event.revision.value() + event.count - event.index - 1};
       if (streams.size() > kRowStreamsPerType) streams.erase(streams.rbegin()->first);
     };
-    DAYBOOK_RETURN_IF_ERROR(core.has_external_events() ? VisitFirstEvents(engine, partition, offer)
+    DAYBOOK_RETURN_IF_ERROR(core.has_external_events() ? VisitFirstEvents(engine, partition, stop, offer)
                                                        : SampleLog(core.raw_log(partition),
                                                                    kRowSampleRuns / engine.partitions().size(), offer));
   }
@@ -158,11 +164,13 @@ absl::Status ReadFromLog(Engine& engine, const ChosenStream& chosen, SampleStrea
 }
 
 // Returns the events of each chosen stream, in the same order.
-absl::StatusOr<std::vector<SampleStream>> ReadChosen(Engine& engine, const std::vector<ChosenStream>& chosen) {
+absl::StatusOr<std::vector<SampleStream>> ReadChosen(Engine& engine, const std::vector<ChosenStream>& chosen,
+                                                     const std::stop_token& stop) {
   std::vector<SampleStream> streams(chosen.size());
   std::multimap<std::string_view, std::size_t> numbers;
   const bool has_log = !EngineCore::Of(engine).has_external_events();
   for (std::size_t i = 0; i < chosen.size(); ++i) {
+    DAYBOOK_RETURN_IF_ERROR(CheckNotStopping(stop));
     streams[i].set_id(chosen[i].id);
     streams[i].set_partition(chosen[i].partition.value());
     numbers.emplace(chosen[i].id, i);
@@ -170,7 +178,7 @@ absl::StatusOr<std::vector<SampleStream>> ReadChosen(Engine& engine, const std::
   }
   for (PartitionId partition; !has_log && partition.value() < engine.partitions().size();
        partition = partition.Next()) {
-    DAYBOOK_RETURN_IF_ERROR(VisitFirstEvents(engine, partition, [&](const store::EventView& event) {
+    DAYBOOK_RETURN_IF_ERROR(VisitFirstEvents(engine, partition, stop, [&](const store::EventView& event) {
       for (auto [one, end] = numbers.equal_range(event.stream); one != end; ++one) {
         if (chosen[one->second].Includes(event.revision)) AddToSample(engine, event, streams[one->second]);
       }
@@ -199,11 +207,11 @@ absl::Status RenewRowSample(Engine& engine, const std::stop_token& stop) {
   const bool has_models = !projection::internal::DryRun(engine.models(), PartitionId(), {}).empty();
   if (!has_models || sample.log_events() == 0 || sample.log_events() == ReadRowSample(engine).log_events())
     return absl::OkStatus();
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ChosenStream> chosen, ChooseRowStreams(engine));
-  DAYBOOK_ASSIGN_OR_RETURN(std::vector<SampleStream> streams, ReadChosen(engine, chosen));
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ChosenStream> chosen, ChooseRowStreams(engine, stop));
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<SampleStream> streams, ReadChosen(engine, chosen, stop));
   std::size_t bytes = 0;
   for (SampleStream& stream : streams) {
-    if (stop.stop_requested()) return absl::CancelledError("the service is stopping");
+    DAYBOOK_RETURN_IF_ERROR(CheckNotStopping(stop));
     bytes += stream.ByteSizeLong();
     if (bytes > kRowSampleBytesMax) break;
     SetDigests(engine, stream);

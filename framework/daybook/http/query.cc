@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/url/encode.hpp>
 #include <boost/url/encoding_opts.hpp>
+#include <boost/url/grammar/charset.hpp>
 #include <boost/url/pct_string_view.hpp>
 #include <boost/url/rfc/unreserved_chars.hpp>
 
@@ -70,6 +71,12 @@ std::vector<std::string_view> Query::All(std::string_view name) const {
 
 absl::StatusOr<std::string> PercentDecode(std::string_view text) { return DecodeEscapes(text, Plus::kLiteral); }
 
-std::string PercentEncode(std::string_view text) { return boost::urls::encode(text, boost::urls::unreserved_chars); }
+std::string PercentEncode(std::string_view text) {
+  const auto& plain = boost::urls::unreserved_chars;
+  // Each write's response has an id in a URL, and most ids need no escape. This search is much cheaper.
+  const char* const end = text.data() + text.size();
+  if (boost::urls::grammar::find_if_not(text.data(), end, plain) == end) return std::string(text);
+  return boost::urls::encode(text, plain);
+}
 
 }  // namespace daybook::http

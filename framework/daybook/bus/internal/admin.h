@@ -26,7 +26,8 @@ struct TopicSpec {
 
 // Makes, describes and deletes topics.
 //
-//   DAYBOOK_RETURN_IF_ERROR(EnsureTopics(bus.admin(), {{.topic = "events.v1", .partitions = 3}}, absl::Seconds(30)));
+//   const std::vector<TopicSpec> topics = {{.topic = "events.v1", .partitions = 3}};
+//   DAYBOOK_RETURN_IF_ERROR(EnsureTopics(bus.admin(), topics, absl::Seconds(30)));
 //
 // Thread safety: every method from any thread. Every call blocks for at most its timeout; kUnavailable: no answer in
 // it.

@@ -243,7 +243,7 @@ void Client::OnFigures(std::string_view json) {
 }
 
 absl::Status CheckOptions(const BusOptions& options) {
-  if (options.brokers.empty()) return absl::InvalidArgumentError("KafkaOptions::brokers is empty");
+  if (options.brokers.empty()) return absl::InvalidArgumentError("the list of brokers is empty. Set --kafka_brokers");
   if (options.figures_interval < absl::Milliseconds(1)) {
     return absl::InvalidArgumentError("KafkaOptions::figures_interval is less than a millisecond");
   }

@@ -159,6 +159,7 @@ void ProjectionRunner::Start() {
   settings.known_elsewhere = [impl = impl_.get()](std::string_view type) { return impl->KnownElsewhere(type); };
   settings.on_shown = impl_->options.on_shown;
   settings.clock = impl_->options.clock;
+  settings.first_events = &impl_->first_events;
   settings.parked = {impl_->options.parked_events_max, impl_->options.parked_bytes_max};
   const absl::Status versions = impl_->versions.Load(impl_->options.builds_old_versions);
   const std::size_t logs = impl_->sources.size();

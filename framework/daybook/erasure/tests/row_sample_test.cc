@@ -6,6 +6,7 @@
 #include <pthread.h>
 
 #include <array>
+#include <cstddef>
 #include <filesystem>
 #include <fstream>
 #include <latch>
@@ -35,9 +36,14 @@ bool IsReplayThread() {
 struct Discharges : Patients {
   static inline std::string label;
   static inline bool throws = false;
+  static inline bool lists_erased = false;
   static inline absl::Notification* replay_gate = nullptr;
 
   using Patients::On;
+  static void On(const Recorded<pb::Forgotten>& recorded, ViewWriter& out) {
+    Patients::On(recorded, out);
+    if (lists_erased) out.Put("erased", pb::PatientRow());
+  }
   static void On(const Recorded<pb::Discharged>& recorded, ViewWriter& out) {
     if (replay_gate != nullptr && IsReplayThread()) replay_gate->WaitForNotification();
     if (throws) throw std::runtime_error("a bug");
@@ -49,6 +55,7 @@ class RowSampleTest : public PatientsTest {
  protected:
   void SetUp() override {
     Discharges::throws = false;
+    Discharges::lists_erased = false;
     Discharges::replay_gate = nullptr;
     Release("old");
     ASSERT_TRUE(Admit("ann", kName));
@@ -95,6 +102,21 @@ TEST_F(RowSampleTest, ALargeLogNeverServesTheRowsOfAChangedProjection) {
   Release("new");
   EXPECT_THAT(Notes(), Not(HasSubstr(kRebuilt))) << "the sample describes the new build";
   Stop();
+}
+
+TEST_F(RowSampleTest, ItGetsARareTypeAndKeepsIt) {
+  std::size_t known_types = 0;
+  Repeat(35, pb::Discharge());
+  TakeSample();
+  Repeat(1, pb::Forget());
+  for (int i = 0; i < 2; ++i) Repeat(10'000, pb::Discharge());
+  ASSERT_EQ(engine().models().CatchUp(engine().LogEnds(), absl::Minutes(1)), absl::OkStatus());
+  ASSERT_EQ(app::internal::ExtendRowSample(engine(), known_types), absl::OkStatus());
+  TakeSample();  // its runs of 32 events start at the positions 1 and 40, so they miss position 37
+  Stop();
+  Discharges::lists_erased = true;
+  Release("old");
+  EXPECT_THAT(Notes(), HasSubstr("as the row sample shows"));
 }
 
 TEST_F(RowSampleTest, ItHasNoPersonalValuesAndOutlastsAnErasure) {

@@ -104,6 +104,7 @@ struct ProjectionRunner::Impl {
   // By worker: it was ready without a partition, and stays ready while it catches up with that one.
   std::deque<std::atomic<bool>> was_ready;
 
+  internal::FirstEvents first_events;
   internal::Versions versions;
   internal::ProgressBoard board;
   absl::Mutex stop_mu;

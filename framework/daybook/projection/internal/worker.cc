@@ -493,6 +493,10 @@ Worker::Applied Worker::ApplyAll(const PartitionLog& log, std::span<const store:
 
 absl::Status Worker::ApplyOrWait(const PartitionLog& log, const store::EventView& event, const Settings& settings,
                                  Applied& out) {
+  if (follower_ == nullptr && settings.first_events != nullptr && !noted_types_.contains(event.type)) [[unlikely]] {
+    noted_types_.emplace(event.type);
+    settings.first_events->Note(event, log.partition);
+  }
   if (!parked_.empty()) {
     const std::string key = body_->ParkingKey(event.stream);
     if (parked_.EventsOf(key) > 0) return parked_.Add(WithPacked(log.number, event), key, settings.parked, writer_);

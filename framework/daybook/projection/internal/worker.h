@@ -20,6 +20,7 @@
 #include "daybook/base/strings.h"
 #include "daybook/projection/internal/checkpoint.h"
 #include "daybook/projection/internal/event_source.h"
+#include "daybook/projection/internal/first_events.h"
 #include "daybook/projection/internal/follower.h"
 #include "daybook/projection/internal/index_writer.h"
 #include "daybook/projection/internal/log_source.h"
@@ -52,6 +53,7 @@ class Worker {
     ShownHandler on_shown;      // may be empty
     const Clock* clock = nullptr;
     ParkedEvents::Limits parked;
+    FirstEvents* first_events = nullptr;  // may be null
   };
 
   // The log of partition `first` comes from sources[0], that of the next one from sources[1]. Their rows on the board
@@ -232,6 +234,7 @@ class Worker {
   ScopedWriter writer_;
   IndexWriter row_index_{models_, table_};
   StringMap<Verdict> verdicts_;
+  StringSet noted_types_;                     // in Settings::first_events
   ParkedEvents parked_;                       // read from any thread
   std::optional<absl::Duration> kept_since_;  // monotonic; nullopt: nothing is kept
   absl::Duration kept_last_;                  // when the last of it came

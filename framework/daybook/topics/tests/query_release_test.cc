@@ -136,7 +136,7 @@ TEST_F(QueryReleaseTest, TheRowSampleRevealsAChangeWithoutTheEvents) {
   ExpireEvents(1);
   ForgetSample();
   EXPECT_THAT(AppOf(" East", "").Start(RestrictingSettings(Path(name_))).status().ToString(),
-              AllOf(HasSubstr("makes other rows"), HasSubstr("--writes_address")));
+              AllOf(HasSubstr("different rows"), HasSubstr("--writes_address")));
   EXPECT_TRUE(Shows(Release(""), Create(*side_, "c"))) << "the previous release still works";
   ForgetSample();
   EXPECT_THAT(AfterSample(Release(" East", options_.address)).body, HasSubstr("Riga East"));

@@ -28,7 +28,7 @@ constexpr char kExternalPassPrefix[] = "external ";
 constexpr char kRebuiltNote[] = "this start has rebuilt ";
 
 std::string DescribeOtherRows(const std::string& model) {
-  return absl::StrCat("the read model ", model, ": this program makes other rows of the same events");
+  return absl::StrCat("the read model ", model, ": this program produces different rows from the same events");
 }
 
 }  // namespace

@@ -23,8 +23,8 @@ namespace {
 // With a large log, a new build's start waits at most this long for the comparison, which runs at full speed meanwhile.
 constexpr absl::Duration kStartDelayMax = absl::Milliseconds(1500);
 constexpr std::uint64_t kSmallLogEventsMax = 10'000;
-// The pauses between two row samples double, because a young log changes fastest.
-constexpr absl::Duration kFirstSamplePause = absl::Seconds(10);
+constexpr absl::Duration kSampleTick = absl::Seconds(10);
+// The pauses between two renewals of the row sample double, because a young log changes fastest.
 constexpr absl::Duration kSamplePauseMax = absl::Hours(1);
 
 }  // namespace
@@ -80,7 +80,10 @@ void LateChecks::Start() {
         daybook::internal::StartThread("external-checks", [this](const std::stop_token& stop) { RunExternal(stop); });
   }
   if (!is_new_build) return;
-  has_tried_.SleepAtMost(HasSmallLog(engine_) ? kSmallLogWaitMax : start_deadline_ - MonotonicNow());
+  const absl::Duration deadline = HasSmallLog(engine_) ? MonotonicNow() + kSmallLogWaitMax : start_deadline_;
+  has_tried_.SleepAtMost(deadline - MonotonicNow());
+  if (MonotonicNow() >= deadline)
+    Log(LogLevel::kInfo, "the comparison of this new build with the stored data continues in the background");
   if (has_external && !engine_.directory().is_new) has_checked_external_.SleepAtMost(start_deadline_ - MonotonicNow());
 }
 
@@ -127,13 +130,23 @@ void LateChecks::RunExternal(const std::stop_token& stop) {
 }
 
 void LateChecks::RunSampling(const std::stop_token& stop) {
-  for (absl::Duration pause = kFirstSamplePause; !daybook::internal::WaitForStop(stop, pause);
-       pause = std::min(2 * pause, kSamplePauseMax)) {
-    if (!engine_.conflict().ok()) continue;  // the rows have not been compared with the last sample
-    const absl::Status renewed = RenewRowSample(engine_, stop);
-    if (!renewed.ok() && !stop.stop_requested())
-      Log(LogLevel::kInfo, "the row sample for the next build was not renewed", {{"error", renewed.ToString()}});
+  if (daybook::internal::WaitForStop(stop, kSampleTick)) return;
+  std::size_t known_types = 0;
+  absl::Duration pause = kSampleTick;
+  absl::Duration renew_at;
+  // After a conflict, the rows have not been compared with the last sample.
+  for (bool is_last = false; !is_last && engine_.conflict().ok(); daybook::internal::WaitForStop(stop, kSampleTick)) {
+    is_last = stop.stop_requested();  // a new build may follow, so the newest types are still added
+    const bool is_due = !is_last && MonotonicNow() >= renew_at;
+    absl::Status sampled = is_due ? RenewRowSample(engine_, stop) : absl::OkStatus();
+    sampled.Update(ExtendRowSample(engine_, known_types));
+    if (!is_due) continue;
+    pause = std::min(2 * pause, kSamplePauseMax);
+    renew_at = MonotonicNow() + pause;
+    if (!sampled.ok() && !stop.stop_requested())
+      Log(LogLevel::kInfo, "the row sample for the next build is incomplete", {{"error", sampled.ToString()}});
   }
+  daybook::internal::WaitForStop(stop, absl::InfiniteDuration());  // as in Run
 }
 
 void LateChecks::Stop() {

@@ -27,6 +27,7 @@
 namespace daybook::app::internal {
 namespace {
 
+using projection::internal::EventExample;
 using projection::internal::Rebuilds;
 using SampleStream = v1::RowSample::Stream;
 using EventVisitor = absl::FunctionRef<void(const store::EventView&)>;
@@ -40,15 +41,10 @@ constexpr std::uint64_t kRowSampleEventsMax = 2048;
 constexpr std::size_t kRowSampleBytesMax = std::size_t{4} << 20;
 constexpr std::size_t kSampledEventBytesMax = std::size_t{16} << 10;
 
-struct ChosenStream {
-  std::string id;
-  PartitionId partition;
-  std::uint64_t last = 0;  // the revision that ends the command with the chosen event
-
-  bool Includes(Revision revision) const {
-    return revision.value() <= last && (revision.value() <= kEdgeEvents || revision.value() + kEdgeEvents > last);
-  }
-};
+bool IsSampled(const EventExample& chosen, Revision revision) {
+  return revision.value() <= chosen.last &&
+         (revision.value() <= kEdgeEvents || revision.value() + kEdgeEvents > chosen.last);
+}
 
 absl::Status CheckNotStopping(const std::stop_token& stop) {
   return stop.stop_requested() ? absl::CancelledError("the service is stopping") : absl::OkStatus();
@@ -63,6 +59,10 @@ v1::RowSample ReadRowSample(const Engine& engine) {
   std::ifstream file(RowSamplePath(engine), std::ios::binary);
   v1::RowSample sample;
   return sample.ParseFromIstream(&file) ? sample : v1::RowSample();
+}
+
+absl::Status WriteRowSample(const Engine& engine, const v1::RowSample& sample) {
+  return daybook::internal::ReplaceFile(RowSamplePath(engine), sample.SerializeAsString());
 }
 
 // Returns null for the streams of processes, whose personal values have no marks.
@@ -120,23 +120,22 @@ absl::Status VisitFirstEvents(Engine& engine, PartitionId partition, const std::
 }
 
 // A change often concerns one rare event type, so the result begins with one stream of each type.
-absl::StatusOr<std::vector<ChosenStream>> ChooseRowStreams(Engine& engine, const std::stop_token& stop) {
+absl::StatusOr<std::vector<EventExample>> ChooseRowStreams(Engine& engine, const std::stop_token& stop) {
   EngineCore& core = EngineCore::Of(engine);
-  std::map<std::string, std::map<std::uint64_t, ChosenStream>> by_type;  // by hash, so the choice is random
+  std::map<std::string, std::map<std::uint64_t, EventExample>> by_type;  // by hash, so the choice is random
   for (PartitionId partition; partition.value() < engine.partitions().size(); partition = partition.Next()) {
     DAYBOOK_RETURN_IF_ERROR(CheckNotStopping(stop));
     const auto offer = [&](const store::EventView& event) {
       if (SampledAggregateOf(engine, event.stream) == nullptr) return;
       auto& streams = by_type[std::string(event.type)];
-      streams[Hash64(absl::StrCat(ToAbsl(event.stream), ToAbsl(event.type)))] = {
-          std::string(event.stream), partition, event.revision.value() + event.count - event.index - 1};
+      streams[Hash64(absl::StrCat(ToAbsl(event.stream), ToAbsl(event.type)))] = EventExample::Of(event, partition);
       if (streams.size() > kRowStreamsPerType) streams.erase(streams.rbegin()->first);
     };
     DAYBOOK_RETURN_IF_ERROR(core.has_external_events() ? VisitFirstEvents(engine, partition, stop, offer)
                                                        : SampleLog(core.raw_log(partition),
                                                                    kRowSampleRuns / engine.partitions().size(), offer));
   }
-  std::vector<ChosenStream> chosen;
+  std::vector<EventExample> chosen;
   std::uint64_t events = 0;
   for (std::size_t round = 0; round < kRowStreamsPerType; ++round) {
     for (auto& [type, streams] : by_type) {
@@ -148,9 +147,21 @@ absl::StatusOr<std::vector<ChosenStream>> ChooseRowStreams(Engine& engine, const
   return chosen;
 }
 
-absl::Status ReadFromLog(Engine& engine, const ChosenStream& chosen, SampleStream& stream) {
+SampleStream EmptyStreamFor(const EventExample& chosen) {
+  SampleStream stream;
+  stream.set_id(chosen.stream);
+  stream.set_partition(chosen.partition.value());
+  stream.set_chosen_for(chosen.type);
+  return stream;
+}
+
+bool HasStreamFor(const v1::RowSample& sample, const std::string& type) {
+  return std::ranges::contains(sample.streams(), type, &SampleStream::chosen_for);
+}
+
+absl::Status ReadFromLog(Engine& engine, const EventExample& chosen, SampleStream& stream) {
   store::EventStore& log = EngineCore::Of(engine).raw_log(chosen.partition);
-  const StreamId id = StreamId::Parse(chosen.id).value_or(StreamId());
+  const StreamId id = StreamId::Parse(chosen.stream).value_or(StreamId());
   const auto read = [&](std::uint64_t first, std::uint64_t last) {
     const auto cursor = log.ReadStream(id, Revision(first), store::Direction::kForwards);
     return store::internal::ForEachEvent(*cursor, [&](const store::EventView& event) {
@@ -164,50 +175,46 @@ absl::Status ReadFromLog(Engine& engine, const ChosenStream& chosen, SampleStrea
 }
 
 // Returns the events of each chosen stream, in the same order.
-absl::StatusOr<std::vector<SampleStream>> ReadChosen(Engine& engine, const std::vector<ChosenStream>& chosen,
+absl::StatusOr<std::vector<SampleStream>> ReadChosen(Engine& engine, const std::vector<EventExample>& chosen,
                                                      const std::stop_token& stop) {
   std::vector<SampleStream> streams(chosen.size());
   std::multimap<std::string_view, std::size_t> numbers;
   const bool has_log = !EngineCore::Of(engine).has_external_events();
   for (std::size_t i = 0; i < chosen.size(); ++i) {
     DAYBOOK_RETURN_IF_ERROR(CheckNotStopping(stop));
-    streams[i].set_id(chosen[i].id);
-    streams[i].set_partition(chosen[i].partition.value());
-    numbers.emplace(chosen[i].id, i);
+    streams[i] = EmptyStreamFor(chosen[i]);
+    numbers.emplace(chosen[i].stream, i);
     if (has_log) DAYBOOK_RETURN_IF_ERROR(ReadFromLog(engine, chosen[i], streams[i]));
   }
   for (PartitionId partition; !has_log && partition.value() < engine.partitions().size();
        partition = partition.Next()) {
     DAYBOOK_RETURN_IF_ERROR(VisitFirstEvents(engine, partition, stop, [&](const store::EventView& event) {
       for (auto [one, end] = numbers.equal_range(event.stream); one != end; ++one) {
-        if (chosen[one->second].Includes(event.revision)) AddToSample(engine, event, streams[one->second]);
+        if (IsSampled(chosen[one->second], event.revision)) AddToSample(engine, event, streams[one->second]);
       }
     }));
   }
   return streams;
 }
 
-// Removes the values of fields that this build has marked as personal. The stream's digests are then unknown.
-void BlankAgain(Engine& engine, SampleStream& stream) {
-  SampleStream blank;
-  for (const store::EventView& event : ViewsOf(stream)) AddToSample(engine, event, blank);
-  const auto is_same = [](const v1::RowSample::Event& one, const v1::RowSample::Event& other) {
+// Returns false if this build has marked a field as personal, or reads an event differently.
+bool WouldSampleAlike(Engine& engine, const SampleStream& stream) {
+  SampleStream again;
+  for (const store::EventView& event : ViewsOf(stream)) AddToSample(engine, event, again);
+  return std::ranges::equal(again.events(), stream.events(), [](const auto& one, const auto& other) {
     return one.type() == other.type() && one.data() == other.data();
-  };
-  if (std::ranges::equal(blank.events(), stream.events(), is_same)) return;
-  stream.mutable_events()->Swap(blank.mutable_events());
-  stream.clear_digests();
+  });
 }
 
 }  // namespace
 
 absl::Status RenewRowSample(Engine& engine, const std::stop_token& stop) {
+  const v1::RowSample last = ReadRowSample(engine);
   v1::RowSample sample;
   for (const LogPlace& end : engine.LogEnds()) sample.set_log_events(sample.log_events() + end.position.value());
   const bool has_models = !projection::internal::DryRun(engine.models(), PartitionId(), {}).empty();
-  if (!has_models || sample.log_events() == 0 || sample.log_events() == ReadRowSample(engine).log_events())
-    return absl::OkStatus();
-  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<ChosenStream> chosen, ChooseRowStreams(engine, stop));
+  if (!has_models || sample.log_events() == 0 || sample.log_events() == last.log_events()) return absl::OkStatus();
+  DAYBOOK_ASSIGN_OR_RETURN(const std::vector<EventExample> chosen, ChooseRowStreams(engine, stop));
   DAYBOOK_ASSIGN_OR_RETURN(std::vector<SampleStream> streams, ReadChosen(engine, chosen, stop));
   std::size_t bytes = 0;
   for (SampleStream& stream : streams) {
@@ -217,31 +224,54 @@ absl::Status RenewRowSample(Engine& engine, const std::stop_token& stop) {
     SetDigests(engine, stream);
     *sample.add_streams() = std::move(stream);
   }
-  if (sample.streams().empty()) return absl::OkStatus();
-  return daybook::internal::ReplaceFile(RowSamplePath(engine), sample.SerializeAsString());
+  for (const SampleStream& stream : last.streams()) {
+    if (!HasStreamFor(sample, stream.chosen_for())) *sample.add_streams() = stream;
+  }
+  return sample.streams().empty() ? absl::OkStatus() : WriteRowSample(engine, sample);
+}
+
+absl::Status ExtendRowSample(Engine& engine, std::size_t& known_types) {
+  const std::vector<EventExample> examples = Rebuilds::Of(engine.models()).runner().first_events.examples();
+  if (examples.size() == known_types) return absl::OkStatus();
+  v1::RowSample sample = ReadRowSample(engine);
+  const int streams = sample.streams_size();
+  absl::Status read;
+  for (const EventExample& example : examples) {
+    if (!read.ok() || HasStreamFor(sample, example.type) || SampledAggregateOf(engine, example.stream) == nullptr)
+      continue;
+    SampleStream stream = EmptyStreamFor(example);
+    read = ReadFromLog(engine, example, stream);
+    if (!read.ok()) continue;
+    SetDigests(engine, stream);
+    *sample.add_streams() = std::move(stream);
+  }
+  if (sample.streams_size() > streams) DAYBOOK_RETURN_IF_ERROR(WriteRowSample(engine, sample));
+  if (!absl::IsUnavailable(read)) known_types = examples.size();
+  return read;
 }
 
 absl::Status CheckRowSample(Engine& engine, absl::FunctionRef<void(const std::string& model)> on_rebuild) {
-  v1::RowSample sample = ReadRowSample(engine);
-  if (sample.streams().empty()) return absl::OkStatus();
+  const v1::RowSample last = ReadRowSample(engine);
+  if (last.streams().empty()) return absl::OkStatus();
+  v1::RowSample sample;  // without log_events, so it is renewed soon
   std::set<std::string> changed;
-  for (SampleStream& stream : *sample.mutable_streams()) {
-    BlankAgain(engine, stream);
-    const auto earlier = stream.digests();
+  for (const SampleStream& earlier : last.streams()) {
+    if (!WouldSampleAlike(engine, earlier)) continue;
+    SampleStream& stream = *sample.add_streams() = earlier;
     SetDigests(engine, stream);
     for (const auto& [model, digest] : stream.digests()) {
-      if (earlier.contains(model) && earlier.at(model) != digest) changed.insert(model);
+      if (earlier.digests().contains(model) && earlier.digests().at(model) != digest) changed.insert(model);
     }
   }
   Rebuilds& rebuilds = Rebuilds::Of(engine.models());
   for (const std::string& model : changed) {
     if (!rebuilds.ServesEarlierRows(model)) continue;
     if (const absl::Status readable = rebuilds.CheckFirstEvents(); absl::IsFailedPrecondition(readable))
-      return Annotate(readable, absl::StrCat("this program makes other rows for the read model ", model));
+      return Annotate(readable, absl::StrCat("this program produces different rows for the read model ", model));
     DAYBOOK_RETURN_IF_ERROR(rebuilds.Request(model, Rebuilds::OldRows::kWrong));
     on_rebuild(model);
   }
-  return daybook::internal::ReplaceFile(RowSamplePath(engine), sample.SerializeAsString());
+  return WriteRowSample(engine, sample);
 }
 
 }  // namespace daybook::app::internal

@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_ENGINE_INTERNAL_UPGRADE_ROW_SAMPLE_H_
 #define DAYBOOK_ENGINE_INTERNAL_UPGRADE_ROW_SAMPLE_H_
 
+#include <cstddef>
 #include <stop_token>
 #include <string>
 
@@ -15,10 +16,14 @@
 // Thread safety: one thread at a time, once the engine's read models have started.
 namespace daybook::app::internal {
 
-// Replaces the sample if the logs have grown. After an error, the last one stays.
+// Samples the logs again if they have grown. It keeps the streams of the event types that it does not find.
 absl::Status RenewRowSample(Engine& engine, const std::stop_token& stop);
 
-// Rebuilds the embedded read models of which this build makes other rows, and calls `on_rebuild` with each name. The
+// Adds a stream for each event type that the read models have met, and that the sample lacks. `known_types` starts at
+// 0, and makes a call cheap until they meet another type.
+absl::Status ExtendRowSample(Engine& engine, std::size_t& known_types);
+
+// Rebuilds the embedded read models for which this build produces different rows, and calls `on_rebuild` with each name. The
 // sample then describes this build. kFailedPrecondition: the events for a rebuild have expired; nothing has changed.
 absl::Status CheckRowSample(Engine& engine, absl::FunctionRef<void(const std::string& model)> on_rebuild);
 

@@ -45,7 +45,7 @@ add_library(daybook_tool_parts STATIC
   subcommand.cc subcommand.h template_files.h text_table.cc text_table.h verify_command.cc verify_command.h)
 target_link_libraries(daybook_tool_parts PUBLIC daybook::base daybook::http daybook::proto daybook::rocks
   PRIVATE daybook_warnings daybook::codec daybook::console daybook::projection absl::cleanup absl::str_format
-          Boost::json Boost::url protobuf::libprotobuf)
+          Boost::json protobuf::libprotobuf)
 target_compile_definitions(daybook_tool_parts PUBLIC
   DAYBOOK_VERSION="${PROJECT_VERSION}" DAYBOOK_CMAKE_DIR="${CMAKE_INSTALL_LIBDIR}/cmake/Daybook")
 target_compile_definitions(daybook_tool_parts PRIVATE DAYBOOK_CONDA_PREFIX="${DAYBOOK_CONDA_PREFIX}")

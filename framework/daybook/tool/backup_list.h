@@ -52,7 +52,7 @@ struct BackupList {
   std::uint64_t identity = 0;                     // of the logs, as in LogIdentity; 0 = unknown
   // What an operator has rejected: the names of a folder's backups, or the last manifests of a repository's spans.
   std::vector<std::string> supersedes = {};
-  Installation installation = {};  // releases up to 0.5.0 did not store it
+  Installation installation = {};
   // Only in a repository.
   std::optional<store::internal::ChainPlace> chain = std::nullopt;  // set for the base of a continuous backup
   std::string erasure_register = {};                                // the service's path for it; "" = it has none

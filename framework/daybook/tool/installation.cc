@@ -4,73 +4,88 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <boost/url/host_type.hpp>
-#include <boost/url/parse.hpp>
 #include <system_error>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/internal/url.h"
+#include "daybook/base/strings.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/files.h"
 
 namespace daybook::tool {
+
+namespace fs = std::filesystem;
+
 namespace {
 
-std::string BirthTimeOf(const std::filesystem::path& directory) {
-  struct statx found = {};
-  if (statx(AT_FDCWD, directory.c_str(), 0, STATX_BTIME, &found) != 0 || (found.stx_mask & STATX_BTIME) == 0) return "";
-  return FormatTimestamp(
-      FromAbslTime(absl::FromUnixSeconds(found.stx_btime.tv_sec) + absl::Nanoseconds(found.stx_btime.tv_nsec)));
+std::string ReadAttribute(const fs::path& file) {
+  return ReplaceInvalidUtf8(ToStd(absl::StripAsciiWhitespace(ReadFile(file).value_or(""))));
 }
 
 // A container's IP address changes with each start, and every machine is localhost.
 std::string DnsNameOf(const std::string& source) {
   if (!IsAdminAddress(source)) return "";
-  const std::string text = source.contains("://") ? source : "http://" + source;
-  const auto url = boost::urls::parse_uri(text);
-  if (!url || url->host_type() != boost::urls::host_type::name) return "";
-  const std::string name = absl::AsciiStrToLower(std::string(url->encoded_host()));
-  return name == "localhost" ? "" : name;
+  std::string host = ParseHttpUrl(source.contains("://") ? source : "http://" + source).value_or(HttpUrl()).host;
+  const bool is_address = host.starts_with('[') || host.find_first_not_of("0123456789.") == std::string::npos;
+  if (is_address || host == "localhost") host.clear();
+  return host;
 }
 
 // Leaves out virtual interfaces, such as a container's, and addresses that software has assigned.
-std::vector<std::string> HardwareAddressesIn(const std::filesystem::path& interfaces) {
+std::vector<std::string> HardwareAddressesIn(const fs::path& interfaces) {
   std::vector<std::string> addresses;
   std::error_code unknown;
-  for (const auto& entry : std::filesystem::directory_iterator(interfaces, unknown)) {
-    const auto attribute = [&](const char* name) {
-      return std::string(absl::StripAsciiWhitespace(ReadFile(entry.path() / name).value_or("")));
-    };
-    if (!std::filesystem::exists(entry.path() / "device", unknown) || attribute("addr_assign_type") != "0") continue;
-    if (std::string address = attribute("address"); !address.empty()) addresses.push_back(std::move(address));
+  for (const fs::path& interface : fs::directory_iterator(interfaces, unknown)) {
+    if (!fs::exists(interface / "device", unknown) || ReadAttribute(interface / "addr_assign_type") != "0") continue;
+    if (std::string address = ReadAttribute(interface / "address"); !address.empty())
+      addresses.push_back(std::move(address));
   }
   std::ranges::sort(addresses);
   return addresses;
 }
 
+// Follows a partition, a logical volume or an array down to its disks. Containers see these files too.
+void AddDisksOf(const fs::path& device, std::vector<std::string>& disks) {
+  std::error_code unknown;
+  const fs::path disk = fs::exists(device / "partition", unknown) ? device / ".." : device;
+  for (const char* const name : {"wwid", "device/wwid", "serial"}) {  // NVMe, SCSI and virtio
+    if (std::string serial = ReadAttribute(disk / name); !serial.empty()) disks.push_back(std::move(serial));
+  }
+  for (const fs::path& member : fs::directory_iterator(disk / "slaves", unknown)) AddDisksOf(member, disks);
+}
+
+bool Differ(const std::string& one, const std::string& other) { return !one.empty() && !other.empty() && one != other; }
+
+// A machine can gain or lose a card, and an array a disk.
+bool Differ(const std::vector<std::string>& one, const std::vector<std::string>& other) {
+  return !one.empty() && !other.empty() && std::ranges::find_first_of(one, other) == one.end();
+}
+
 }  // namespace
 
-Installation Installation::Of(const std::filesystem::path& data_dir, const std::string& source,
-                              const std::filesystem::path& interfaces) {
-  return {.created_at = BirthTimeOf(data_dir),
-          .host = DnsNameOf(source),
-          .hardware_addresses = HardwareAddressesIn(interfaces)};
+Installation Installation::Of(const fs::path& data_dir, const std::string& source, const fs::path& sysfs) {
+  Installation found = {.host = DnsNameOf(source), .hardware_addresses = HardwareAddressesIn(sysfs / "class/net")};
+  struct statx directory = {};
+  if (statx(AT_FDCWD, data_dir.c_str(), 0, STATX_BTIME, &directory) != 0) return found;
+  if ((directory.stx_mask & STATX_BTIME) != 0) {
+    found.created_at = FormatTimestamp(FromAbslTime(absl::FromUnixSeconds(directory.stx_btime.tv_sec) +
+                                                    absl::Nanoseconds(directory.stx_btime.tv_nsec)));
+  }
+  AddDisksOf(sysfs / "dev/block" / absl::StrCat(directory.stx_dev_major, ":", directory.stx_dev_minor), found.disks);
+  std::ranges::sort(found.disks);
+  return found;
 }
 
 std::string Installation::DifferenceFrom(const Installation& earlier) const {
-  const auto differ = [](const std::string& one, const std::string& other) {
-    return !one.empty() && !other.empty() && one != other;
-  };
-  if (differ(created_at, earlier.created_at)) {
+  if (Differ(created_at, earlier.created_at))
     return absl::StrCat("its data directory was created at ", created_at, " instead of ", earlier.created_at);
-  }
-  if (differ(host, earlier.host)) return absl::StrCat("its host is ", host, " instead of ", earlier.host);
-  // A machine can gain or lose a card.
-  if (hardware_addresses.empty() || earlier.hardware_addresses.empty() ||
-      std::ranges::find_first_of(hardware_addresses, earlier.hardware_addresses) != hardware_addresses.end()) {
-    return "";
-  }
+  if (Differ(disks, earlier.disks))
+    return absl::StrCat("its disk is ", disks.front(), " instead of ", earlier.disks.front());
+  if (Differ(host, earlier.host)) return absl::StrCat("its host is ", host, " instead of ", earlier.host);
+  if (!Differ(hardware_addresses, earlier.hardware_addresses)) return "";
   return absl::StrCat("its machine has the hardware address ", hardware_addresses.front(), " instead of ",
                       earlier.hardware_addresses.front());
 }

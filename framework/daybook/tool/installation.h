@@ -14,7 +14,7 @@ namespace daybook::tool {
 struct Installation {
   // `source` is the admin address or the directory, as the operator has named it.
   static Installation Of(const std::filesystem::path& data_dir, const std::string& source,
-                         const std::filesystem::path& interfaces = "/sys/class/net");
+                         const std::filesystem::path& sysfs = "/sys");
 
   // Returns a clause that shows this to be another installation than `earlier`, or "".
   std::string DifferenceFrom(const Installation& earlier) const;
@@ -22,6 +22,8 @@ struct Installation {
   std::string created_at = {};                       // the data directory's birth time, which no copy of files keeps
   std::string host = {};                             // the admin address's DNS name, such as that of a pod
   std::vector<std::string> hardware_addresses = {};  // of the network cards; a cloned machine gets new ones
+  std::vector<std::string> disks =
+      {};  // the serial numbers of the data's disks; a volume from a snapshot gets a new one
 };
 
 }  // namespace daybook::tool

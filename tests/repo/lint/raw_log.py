@@ -16,6 +16,7 @@ CALLERS = {
     "engine/internal/ticker.cc": "ticks have no personal values",
     "engine/internal/upgrade/fold_watch.cc": "it only compares states",
     "engine/internal/upgrade/placement_guard.cc": "it reads no payloads",
+    "engine/internal/upgrade/row_sample.cc": "it removes all personal values itself",
     "engine/internal/upgrade/tag_watch.cc": "it stores only the tags that the filtered events have too",
     "engine/internal/upgrade/waiting_work.cc": "it reports only names and types",
     "app/internal/creation.cc": "it only compares a command with its first use",

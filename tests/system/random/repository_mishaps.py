@@ -34,7 +34,7 @@ SLOW_RCLONE = '#!/bin/sh\ncase "$1" in rcat|copyto) export RCLONE_BWLIMIT=1k;; e
 
 
 def create_twins(*folders: pathlib.Path) -> None:
-    """Creates folders with one birth time, as copies of a disk have. The file system's clock ticks only every few ms."""
+    """Creates folders with one birth time, as copies of a disk have. Birth times have coarse steps."""
     while True:
         for folder in folders:
             folder.mkdir()
@@ -67,7 +67,7 @@ class RepositoryMishaps:
             self._renew_repository()
 
     def clone_machine(self, target: int) -> None:
-        """A copy of the files is refused. A copy of the disk follows into the same repository, and both take a write."""
+        """A copy of the files is refused. An exact copy follows into the same repository, and both take a write."""
         order = CLONE_ORDERS[target % len(CLONE_ORDERS)]
         self.report.note(f"the machine is cloned: {order}")
         with self.workload.paused():

@@ -24,8 +24,8 @@ namespace daybook::app::internal {
 // difference is handled like a raised version, once per build. A query service compares its own rows, and leaves the
 // external models to the command side, which writes them.
 //
-// Thread safety: CheckRowSample first; then one thread each for Check, CheckExternalModels and RepairTagsOnDemand; the other methods from any.
-// The engine outlives it.
+// Thread safety: CheckRowSample first; then one thread each for Check, CheckExternalModels and RepairTagsOnDemand. The
+// other methods from any. The engine outlives it.
 class FoldWatch {
  public:
   // Applies the recorded corrections, so create it before any state is loaded. `program` identifies the build.

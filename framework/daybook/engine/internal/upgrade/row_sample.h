@@ -23,8 +23,8 @@ absl::Status RenewRowSample(Engine& engine, const std::stop_token& stop);
 // 0, and makes a call cheap until they meet another type.
 absl::Status ExtendRowSample(Engine& engine, std::size_t& known_types);
 
-// Rebuilds the embedded read models for which this build produces different rows, and calls `on_rebuild` with each name. The
-// sample then describes this build. kFailedPrecondition: the events for a rebuild have expired; nothing has changed.
+// Rebuilds the embedded read models for which this build produces different rows, and calls `on_rebuild` with each
+// name. The sample then describes this build. kFailedPrecondition: the events for a rebuild have expired.
 absl::Status CheckRowSample(Engine& engine, absl::FunctionRef<void(const std::string& model)> on_rebuild);
 
 }  // namespace daybook::app::internal

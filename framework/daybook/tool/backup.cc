@@ -52,12 +52,10 @@ class Copier {
     const absl::StatusOr<std::string> checksum = ChecksumOf(last_ / file.path, progress_);
     return checksum.ok() && *checksum == file.checksum;
   }
-  // A table never changes, and its name is never used again.
   absl::Status AddTable(BackedUpFile& file) {
     std::error_code error;
     const auto known = known_.find(file.path);
-    if (known != known_.end() && known->second->bytes == file.bytes && known->second->modified == file.modified &&
-        IsUnchanged(*known->second)) {
+    if (known != known_.end() && known->second->IsSameTableAs(file) && IsUnchanged(*known->second)) {
       fs::create_hard_link(last_ / file.path, to_ / file.path, error);
       file.checksum = known->second->checksum;
       if (!error) return absl::OkStatus();

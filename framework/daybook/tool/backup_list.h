@@ -29,6 +29,12 @@ struct BackedUpFile {
   std::int64_t modified = 0;  // nanoseconds since 1970, of the file that was backed up
   std::string checksum;       // as ChecksumOf (files.h)
   std::string object = {};    // in a repository: the object that holds it
+  std::string tail = {};      // of a table: a hash of its last bytes, which hold its unique id
+
+  // A table never changes. Two copies of a service can write different ones with one name, size and time, though.
+  bool IsSameTableAs(const BackedUpFile& other) const {
+    return !tail.empty() && tail == other.tail && bytes == other.bytes && modified == other.modified;
+  }
 };
 
 struct BackedUpLog {

@@ -3,11 +3,14 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <fstream>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
+#include "daybook/base/hash.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/commit_buffer.h"
 #include "daybook/store/internal/history_file.h"
@@ -35,6 +38,16 @@ bool IsLeftOut(const fs::path& file) {
          name == store::internal::kBackupTicketFile || name == store::internal::kChainPlaceFile;
 }
 
+// Returns BackedUpFile::tail, or "" if the table cannot be read.
+std::string TailOf(const fs::path& table, std::uint64_t bytes) {
+  constexpr std::uint64_t kTailBytes = 16 << 10;
+  std::string tail(std::min(bytes, kTailBytes), '\0');
+  std::ifstream file(table, std::ios::binary);
+  file.seekg(static_cast<std::streamoff>(bytes - tail.size()));
+  file.read(tail.data(), static_cast<std::streamsize>(tail.size()));
+  return file ? absl::StrCat(absl::Hex(Hash64(tail), absl::kZeroPad16)) : "";
+}
+
 // Everything to back up in a directory, without checksums.
 absl::StatusOr<std::vector<BackedUpFile>> FilesIn(const fs::path& directory) {
   std::vector<BackedUpFile> files;
@@ -49,6 +62,7 @@ absl::StatusOr<std::vector<BackedUpFile>> FilesIn(const fs::path& directory) {
     if (stat(path.c_str(), &found) != 0) return absl::UnavailableError(path.string() + " cannot be read");
     files.push_back({path.lexically_relative(directory).string(), static_cast<std::uint64_t>(found.st_size),
                      found.st_mtim.tv_sec * 1'000'000'000 + found.st_mtim.tv_nsec, ""});
+    if (path.extension() == ".sst") files.back().tail = TailOf(path, files.back().bytes);
   }
   if (error) return absl::UnavailableError(absl::StrCat(directory.string(), ": ", error.message()));
   return files;

@@ -195,10 +195,9 @@ absl::StatusOr<std::map<std::string, fs::path>> Upload::ChooseObjects() {
   std::map<std::string, fs::path> added;
   for (BackedUpFile& file : next_.list.files) {
     const fs::path path = (file.checksum.empty() ? source_->directory() : scratch_.path()) / file.path;
-    const bool is_table = file.path.ends_with(".sst");  // it never changes, and its name is never used again
+    const bool is_table = file.path.ends_with(".sst");
     const auto last = known.find(file.path);
-    if (is_table && last != known.end() && last->second->bytes == file.bytes &&
-        last->second->modified == file.modified) {
+    if (is_table && last != known.end() && last->second->IsSameTableAs(file)) {
       file.checksum = last->second->checksum;
       progress.Add(file.bytes);
     } else if (file.checksum.empty()) {

@@ -285,6 +285,20 @@ TEST_F(RepositoryTest, AReplicaLeavesAConflictOnlyIfItHasOtherEvents) {
   EXPECT_EQ(Restore(), "3");
 }
 
+TEST_F(RepositoryTest, ACopysTableIsNotReusedForItsNameSizeAndTime) {
+  service_.Run(1);
+  SwitchMachine();
+  const fs::file_time_type time = fs::file_time_type::clock::now();
+  for (int machine = 0; machine < 2; ++machine) {
+    service_.Run(0);  // each writes tables of its own
+    for (const fs::path& file : fs::recursive_directory_iterator(service_.data)) fs::last_write_time(file, time);
+    ASSERT_EQ(BackUp(repository_).status(), absl::OkStatus());
+    EXPECT_EQ(Restore(), "2");
+    EXPECT_THAT(Verify(), HasSubstr("events/0: 2 events"));
+    SwitchMachine();
+  }
+}
+
 TEST_F(RepositoryTest, AnIdleCopyDoesNotDisplaceTheService) {
   AddBase();
   SwitchMachine();

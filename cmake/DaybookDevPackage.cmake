@@ -9,7 +9,7 @@ set(daybook_dev_depends
   "daybook (= ${PROJECT_VERSION})" binutils libc6-dev ninja-build pkgconf protobuf-compiler protobuf-compiler-grpc
   libavro-dev libboost-json${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev
   libboost-url${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev libisal-dev libjemalloc-dev libpq-dev librdkafka-dev
-  libssl-dev libutf8proc-dev libxxhash-dev zlib1g-dev)
+  libre2-dev libssl-dev libutf8proc-dev libxxhash-dev zlib1g-dev)
 foreach(package IN LISTS daybook_cxx_packages)
   execute_process(COMMAND dpkg-query --show "--showformat=\${Version}" ${package} OUTPUT_VARIABLE version ERROR_QUIET)
   if(version MATCHES "^([0-9:]+)\\.([0-9]+)")

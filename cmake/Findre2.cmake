@@ -1,5 +1,5 @@
-# Finds RE2 for gRPC's package, which links it. gRPC's own module runs pkg-config twenty times, and on Debian 13 that
-# takes half a minute, because RE2 requires most of Abseil.
+# Defines re2::re2, for the rules on fields and for gRPC's package. gRPC's own module runs pkg-config twenty times, and
+# on Debian 13 that takes half a minute, because RE2 requires most of Abseil.
 find_package(re2 QUIET CONFIG)
 if(TARGET re2::re2)
   set(re2_FOUND TRUE)

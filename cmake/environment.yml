@@ -30,6 +30,7 @@ dependencies:
   - libutf8proc=2.11.3
   - openssl=3.6.5
   - prometheus-cpp=1.3.0
+  - re2=2025.11.05
   - rocksdb=11.8.1
   - simdjson=4.6.11
   - spdlog=1.17.0

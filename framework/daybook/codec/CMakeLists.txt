@@ -1,9 +1,11 @@
 daybook_module(codec
-  HEADERS event_codec.h message_codec.h schema_compatibility.h upcasters.h internal/envelope.h internal/row_writer.h
+  HEADERS event_codec.h message_codec.h schema_compatibility.h upcasters.h internal/envelope.h internal/field_rules.h
+          internal/row_writer.h
   SOURCES event_codec.cc message_codec.cc schema_compatibility.cc upcasters.cc internal/envelope.cc
-          internal/personal_data.cc internal/row_writer.cc internal/stored_schemas.cc
+          internal/field_rules.cc internal/personal_data.cc internal/row_writer.cc internal/stored_schemas.cc
+          internal/update_mask.cc
   PUBLIC daybook::base protobuf::libprotobuf
-  PRIVATE daybook::proto)
+  PRIVATE daybook::proto absl::synchronization re2::re2)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto

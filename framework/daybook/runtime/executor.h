@@ -9,6 +9,7 @@
 
 #include "absl/synchronization/notification.h"
 #include "daybook/base/internal/check.h"
+#include "daybook/codec/internal/field_rules.h"
 #include "daybook/codec/upcasters.h"
 #include "daybook/core/aggregate.h"
 #include "daybook/runtime/command.h"
@@ -45,13 +46,14 @@ class Executor {
     codec::Upcasters upcasters;
   };
 
-  // Aborts if an upcaster chain is broken (codec::Upcasters): such a program must not start.
+  // Aborts if an upcaster chain (codec::Upcasters) or a rule on a field is broken: such a program must not start.
   explicit Executor(Partition& partition) : Executor(partition, Options()) {}
   Executor(Partition& partition, Options options)
       : partition_(partition),
         ops_(partition.Register(
             std::make_unique<internal::TypedOps<A>>(std::move(options.snapshots), std::move(options.upcasters)))) {
     DAYBOOK_CHECK(ops_.type_tag() == internal::TypedOps<A>::TypeTag(), "one category, one aggregate type");
+    codec::internal::CompileRules(static_cast<const typename A::Command*>(nullptr));
     partition.Place(A::kCategory, PlacementOf<A>());
   }
 

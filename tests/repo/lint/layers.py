@@ -144,6 +144,7 @@ THIRD_PARTY = [
          "framework/daybook/kafka/internal/tls_renewal.cc", "framework/daybook/auth/internal/key_set.cc", TESTS],
     ),
     (r"^utf8proc\.h$", "utf8proc", ["framework/daybook/api/internal/lists/text_folding.cc"]),
+    (r"^re2/", "RE2", ["framework/daybook/codec/internal/field_rules.cc"]),
     (r"^xxhash\.h$", "xxHash", ["framework/daybook/base/"]),
     (r"^z(?:lib|conf)\.h$", "zlib", ["framework/daybook/base/", EXAMPLE + "capture/", TESTS]),
     (r"^(?:spdlog|fmt)/", "spdlog", ["framework/daybook/base/log.cc"]),

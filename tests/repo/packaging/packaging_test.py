@@ -17,7 +17,7 @@ import unittest
 ARGS = None
 # What the kernel alone must not need.
 PACKAGES = ["absl", "Protobuf", "gRPC", "RocksDB", "Boost", "simdjson", "prometheus-cpp", "spdlog", "OpenSSL", "ICU",
-            "ZLIB", "GTest", "xxhash", "isal", "utf8proc", "RdKafka"]
+            "ZLIB", "GTest", "xxhash", "isal", "re2", "utf8proc", "RdKafka"]
 QUICK_TO_COMPILE = ["-DCMAKE_BUILD_TYPE=", "-DCMAKE_UNITY_BUILD=ON"]
 
 

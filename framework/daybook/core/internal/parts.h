@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -15,6 +16,10 @@
 #include "daybook/core/context.h"
 #include "daybook/core/decision.h"
 #include "daybook/core/stream_id.h"
+
+namespace google::protobuf {
+class Message;
+}  // namespace google::protobuf
 
 namespace daybook {
 namespace internal {
@@ -101,7 +106,14 @@ class PartOf final : public Part {
   const std::vector<typename A::Event> events_;
 };
 
-// Implements Context::Read and Context::Try, and enforces their rules. The runtime and the test kits supply the states.
+// The rules on the fields of one command type. codec/ implements them. Thread safety: const.
+class CommandRules {
+ public:
+  virtual ~CommandRules() = default;
+  virtual std::optional<Reject> Check(const google::protobuf::Message& command) const = 0;
+};
+
+// Decides a command, and implements Context::Read and Context::Try. The runtime and the test kits supply the states.
 //
 // Thread safety: one thread.
 // Invariants:
@@ -113,7 +125,10 @@ class Parts {
   static constexpr std::size_t kReadsMax = 1000;
 
   using PlacementFunction = std::string (*)(std::string_view key);
+  using RulesFunction = const CommandRules* (*)(const google::protobuf::Message& command);
 
+  // `rules_of` is codec::internal::RulesOf, which core/ cannot link.
+  explicit Parts(RulesFunction rules_of = nullptr) : rules_of_(rules_of) {}
   virtual ~Parts() = default;
 
   // Begins a command. `lead` outlives its decision. `placement` is the lead's, or null if there is only one partition.
@@ -128,6 +143,20 @@ class Parts {
     tried_.clear();
     accepted_.clear();
     failure_.reset();
+  }
+
+  // Checks the rules on the command's fields, and then calls A::Decide. Every lead and every part comes through here.
+  template <class A, class C>
+  Decision<typename A::Event> Decide(const typename A::State& state, const C& command, const Context& context) const {
+    if constexpr (std::is_convertible_v<const C*, const google::protobuf::Message*>) {
+      if (rules_of_ != nullptr) {
+        static const CommandRules* const rules = rules_of_(command);
+        if (rules != nullptr) {
+          if (std::optional<Reject> rejection = rules->Check(command)) return *std::move(rejection);
+        }
+      }
+    }
+    return A::Decide(state, command, context);
   }
 
   void AllowRepeats() { allows_repeats_ = allows_repeats_ || !inside_part_; }
@@ -163,7 +192,7 @@ class Parts {
     context.revision = found.revision;
     tried_.push_back(context.stream);
     inside_part_ = acting;
-    auto decision = std::visit([&](const auto& one) { return A::Decide(StateOf<A>(found), one, context); }, command);
+    auto decision = std::visit([&](const auto& one) { return Decide<A>(StateOf<A>(found), one, context); }, command);
     inside_part_.reset();
     if (failure_) return failure_;
     if (decision.rejected()) return decision.rejection();
@@ -283,6 +312,7 @@ class Parts {
     }
   }
 
+  RulesFunction rules_of_;
   const Context* lead_ = nullptr;
   PlacementFunction placement_ = nullptr;
   std::size_t reads_ = 0;

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/status.h"
+#include "daybook/codec/internal/field_rules.h"
 #include "daybook/engine/internal/command_gate.h"
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/engine/internal/log_backend.h"
@@ -23,6 +24,9 @@ namespace {
 absl::Status CheckAggregates(const std::vector<AggregatePart>& aggregates) {
   for (const AggregatePart& one : aggregates) {
     if (!one.mistake.ok()) return Annotate(one.mistake, absl::StrCat("aggregate ", one.category));
+    for (const internal::Message* const command : one.commands) {
+      DAYBOOK_RETURN_IF_ERROR(codec::internal::CheckRuleDeclarations(*command));
+    }
     const auto same = [&](const AggregatePart& other) { return other.category == one.category; };
     if (std::count_if(aggregates.begin(), aggregates.end(), same) > 1) {
       return absl::InvalidArgumentError(absl::StrCat("the aggregate ", one.category, " was added twice"));

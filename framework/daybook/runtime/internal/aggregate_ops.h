@@ -366,8 +366,8 @@ class TypedRequest final : public Request {
     std::optional<Decision<typename A::Event>> decision;
     absl::Status status = GuardUserCode("Decide", [&] {
       const typename A::State& constant = state;
-      decision.emplace(
-          std::visit([&](const auto& message) { return A::Decide(constant, message, context); }, command_));
+      const auto decide = [&](const auto& message) { return context.parts->Decide<A>(constant, message, context); };
+      decision.emplace(std::visit(decide, command_));
       // The decider reports the failure. The state stays untouched, so it need not be loaded again.
       if (!context.parts->End<A>(*decision)) decision.emplace(Unchanged{});
     });

@@ -2,14 +2,19 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/internal/envelope.h"
+#include "daybook/codec/internal/field_rules.h"
 
 namespace daybook::runtime::internal {
+
+CachedParts::CachedParts(const PartitionOptions& options, Load load)
+    : Parts(&codec::internal::RulesOf), options_(options), load_(std::move(load)) {}
 
 void CachedParts::BeginCommand(const Request& request, Context& context) {
   Begin(context, context.partitions > 1 ? request.ops->placement() : nullptr);

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <functional>
 #include <span>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -31,7 +30,7 @@ class CachedParts final : public daybook::internal::Parts {
     std::vector<store::EventData> events;
   };
 
-  CachedParts(const PartitionOptions& options, Load load) : options_(options), load_(std::move(load)) {}
+  CachedParts(const PartitionOptions& options, Load load);
 
   // Both arguments outlive the decision.
   void BeginCommand(const Request& request, Context& context);

@@ -4,9 +4,12 @@
 #include <google/protobuf/message.h>
 
 #include "daybook/codec/internal/envelope.h"
+#include "daybook/codec/internal/field_rules.h"
 #include "daybook/testing/spec.h"
 
 namespace daybook::testing::internal {
+
+GivenParts::GivenParts(const GivenStates& states) : Parts(&codec::internal::RulesOf), states_(states) {}
 
 GivenParts::Found GivenParts::Find(const Use& use) {
   const auto found = states_.find(use.stream);

@@ -20,7 +20,7 @@ using GivenStates = std::map<StreamId, GivenState>;
 // Serves Context::Read and Context::Try for one decision of a Spec.
 class GivenParts final : public daybook::internal::Parts {
  public:
-  explicit GivenParts(const GivenStates& states) : states_(states) {}
+  explicit GivenParts(const GivenStates& states);
 
  private:
   Found Find(const Use& use) override;

@@ -26,9 +26,10 @@ namespace daybook::app {
 //
 // Thread safety: these are free functions that use only their arguments.
 
-// Fills `message` from a JSON object. Members have the field names of the .proto file or their lowerCamelCase forms,
-// and null is treated as absent. Numbers may be strings. Enum values are case-insensitive and may omit the type's
-// prefix. Adds the violations WRONG_TYPE, UNKNOWN_FIELD and DUPLICATE_FIELD, each with a JSON pointer below `pointer`.
+// Fills `message` from a JSON object in protobuf's JSON mapping. Members have the field names of the .proto file, their
+// lowerCamelCase forms or their json_name. Null is treated as absent, except in a google.protobuf.Value. Numbers may be
+// strings. Enum values are numbers or names, which are case-insensitive and may omit the type's prefix. Adds the
+// violations WRONG_TYPE, UNKNOWN_FIELD and DUPLICATE_FIELD, each with a JSON pointer below `pointer`.
 void ReadMessage(const boost::json::value& object, const std::string& pointer, google::protobuf::Message& message,
                  std::vector<Violation>& malformed);
 

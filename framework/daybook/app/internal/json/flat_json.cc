@@ -192,7 +192,14 @@ const google::protobuf::FieldDescriptor* FindJsonField(const google::protobuf::D
   }
   const std::string copy(name);
   const auto* const field = type.field_count() > kScannedFieldsMax ? type.FindFieldByName(copy) : nullptr;
-  return field != nullptr ? field : type.FindFieldByCamelcaseName(copy);
+  if (field != nullptr) return field;
+  for (int i = 0; i < type.field_count(); ++i) {
+    if (type.field(i)->json_name() == copy) return type.field(i);
+  }
+  if (name.starts_with('[') && name.ends_with(']')) {
+    return type.file()->pool()->FindExtensionByPrintableName(&type, copy.substr(1, copy.size() - 2));
+  }
+  return type.FindFieldByCamelcaseName(copy);
 }
 
 bool TryReadFlatJson(std::string_view text, google::protobuf::Message& message) {

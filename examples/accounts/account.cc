@@ -1,6 +1,8 @@
 #include "accounts/account.h"
 
-#include "accounts/input.h"
+#include <string>
+
+#include "absl/strings/ascii.h"
 
 namespace accounts {
 namespace {
@@ -9,6 +11,9 @@ using daybook::Code;
 using daybook::Emit;
 using daybook::Reject;
 using daybook::Unchanged;
+
+std::string Trimmed(const std::string& text) { return std::string(absl::StripAsciiWhitespace(text)); }
+std::string NormalEmail(const std::string& email) { return absl::AsciiStrToLower(Trimmed(email)); }
 
 Reject WrongStatus(const Account::State& state, const std::string& rule) {
   if (state.status() == v1::STATUS_UNSPECIFIED) {
@@ -34,22 +39,18 @@ v1::EmailReleased Released(const std::string& email) {
 
 Account::Decision Account::Decide(const State& state, const v1::CreateAccount& command, const Context& context) {
   if (state.status() != v1::STATUS_UNSPECIFIED) return WrongStatus(state, "It cannot be created again.");
-  Input input;
   v1::AccountCreated created;
-  created.set_client_id(input.ClientId(command.client_id()));
-  created.set_holder(input.Text("/holder", command.holder()));
-  created.set_email(input.Email(command.email()));
-  if (!input.ok()) return input.rejection;
+  created.set_client_id(command.client_id());
+  created.set_holder(Trimmed(command.holder()));
+  created.set_email(NormalEmail(command.email()));
   if (IsTaken(created.email(), context)) return EmailTaken();
   return Emit(created);
 }
 
 Account::Decision Account::Decide(const State& state, const v1::ChangeEmail& command, const Context& context) {
   if (state.email().empty()) return WrongStatus(state, "Create a new account.");
-  Input input;
   v1::EmailChanged changed;
-  changed.set_email(input.Email(command.email()));
-  if (!input.ok()) return input.rejection;
+  changed.set_email(NormalEmail(command.email()));
   if (changed.email() == state.email()) return Unchanged{};
   if (IsTaken(changed.email(), context)) return EmailTaken();
   return Emit(Released(state.email()), changed);
@@ -67,12 +68,10 @@ Account::Decision Account::Decide(const State& state, const v1::EnableAccount&, 
 }
 
 Account::Decision Account::Decide(const State& state, const v1::DisableAccount& command, const Context&) {
-  Input input;
-  v1::AccountDisabled disabled;
-  disabled.set_reason(input.Text("/reason", command.reason()));
-  if (!input.ok()) return input.rejection;
   if (state.status() == v1::STATUS_DISABLED) return Unchanged{};
   if (state.status() != v1::STATUS_ENABLED) return WrongStatus(state, "Only an enabled account needs disabling.");
+  v1::AccountDisabled disabled;
+  disabled.set_reason(Trimmed(command.reason()));
   return Emit(disabled);
 }
 

@@ -10,7 +10,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/hash.h"
 #include "daybook/base/status.h"
 #include "daybook/store/internal/commit_buffer.h"
 #include "daybook/store/internal/history_file.h"
@@ -40,12 +39,11 @@ bool IsLeftOut(const fs::path& file) {
 
 // Returns BackedUpFile::tail, or "" if the table cannot be read.
 std::string TailOf(const fs::path& table, std::uint64_t bytes) {
-  constexpr std::uint64_t kTailBytes = 16 << 10;
-  std::string tail(std::min(bytes, kTailBytes), '\0');
+  std::string tail(std::min(bytes, kTableTailBytes), '\0');
   std::ifstream file(table, std::ios::binary);
   file.seekg(static_cast<std::streamoff>(bytes - tail.size()));
   file.read(tail.data(), static_cast<std::streamsize>(tail.size()));
-  return file ? absl::StrCat(absl::Hex(Hash64(tail), absl::kZeroPad16)) : "";
+  return file ? HashOfTail(tail) : "";
 }
 
 // Everything to back up in a directory, without checksums.

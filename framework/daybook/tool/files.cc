@@ -109,6 +109,8 @@ absl::StatusOr<std::string> ChecksumOf(const fs::path& file, Progress& progress)
   return ReadThrough(from, nullptr, progress);
 }
 
+std::string HashOfTail(std::string_view tail) { return absl::StrCat(absl::Hex(Hash64(tail), absl::kZeroPad16)); }
+
 absl::StatusOr<std::string> CopyWithChecksum(const fs::path& from, const fs::path& to, Progress& progress) {
   DAYBOOK_ASSIGN_OR_RETURN(const Descriptor in, Descriptor::Open(from, O_RDONLY));
   DAYBOOK_ASSIGN_OR_RETURN(const Descriptor out, Descriptor::Open(to, O_WRONLY | O_CREAT | O_EXCL));

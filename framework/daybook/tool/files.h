@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <system_error>
 
 #include "absl/status/statusor.h"
@@ -21,6 +22,10 @@ absl::Status CannotRead(const std::filesystem::path& path, const std::error_code
 
 // 16 hexadecimal digits: the XXH3-64 of the XXH3-64s, big-endian, of each MiB.
 absl::StatusOr<std::string> ChecksumOf(const std::filesystem::path& file, Progress& progress);
+
+// The last bytes of a table hold its unique id. HashOfTail returns BackedUpFile::tail for them.
+inline constexpr std::uint64_t kTableTailBytes = 16 << 10;
+std::string HashOfTail(std::string_view tail);
 
 // Copies a file, and returns its checksum. `to` must not exist yet.
 absl::StatusOr<std::string> CopyWithChecksum(const std::filesystem::path& from, const std::filesystem::path& to,

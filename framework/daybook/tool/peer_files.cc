@@ -43,8 +43,19 @@ absl::Status LinkCheckpoint(const fs::path& from, const fs::path& into) {
   return error ? absl::UnavailableError(absl::StrCat(into.string(), ": ", error.message())) : absl::OkStatus();
 }
 
-absl::Status Download(const PeerFiles& from, const BackedUpFile& file, const fs::path& to, Progress& progress) {
+// Returns the next bytes of the file, at least one and up to 4 MiB.
+absl::StatusOr<std::string> ReadPiece(const PeerFiles& from, const BackedUpFile& file, std::uint64_t offset) {
   DAYBOOK_ASSIGN_OR_RETURN(const std::string ticket, ReadFile(from.checkpoint / store::internal::kBackupTicketFile));
+  DAYBOOK_ASSIGN_OR_RETURN(std::string piece, AskAdmin(from.address, http::Method::kPost, from.target, absl::Minutes(1),
+                                                       absl::StrCat(ticket, " ", offset, " ", file.path)));
+  const std::string_view bytes(piece.data(), piece.size() - std::min(piece.size(), kPieceHashBytes));
+  if (bytes.empty() || Hash64(bytes) != ReadBigEndian64(&piece[bytes.size()]))
+    return absl::DataLossError(file.path + " was altered in transit");
+  piece.resize(bytes.size());
+  return piece;
+}
+
+absl::Status Download(const PeerFiles& from, const BackedUpFile& file, const fs::path& to, Progress& progress) {
   const auto append = [&](std::string_view bytes) {
     const bool is_written = daybook::internal::WriteAndSync(to, O_WRONLY | O_CREAT | O_APPEND, bytes);
     return is_written ? absl::OkStatus()
@@ -52,22 +63,26 @@ absl::Status Download(const PeerFiles& from, const BackedUpFile& file, const fs:
   };
   if (file.bytes == 0) return append("");
   for (std::uint64_t offset = 0; offset < file.bytes;) {
-    DAYBOOK_ASSIGN_OR_RETURN(const std::string piece,
-                             AskAdmin(from.address, http::Method::kPost, from.target, absl::Minutes(1),
-                                      absl::StrCat(ticket, " ", offset, " ", file.path)));
-    const std::string_view bytes(piece.data(), piece.size() - std::min(piece.size(), kPieceHashBytes));
-    if (bytes.empty() || Hash64(bytes) != ReadBigEndian64(&piece[bytes.size()]))
-      return absl::DataLossError(file.path + " was altered in transit");
-    DAYBOOK_RETURN_IF_ERROR(append(bytes));
-    offset += bytes.size();
-    progress.Add(bytes.size());
+    DAYBOOK_ASSIGN_OR_RETURN(const std::string piece, ReadPiece(from, file, offset));
+    DAYBOOK_RETURN_IF_ERROR(append(piece));
+    offset += piece.size();
+    progress.Add(piece.size());
   }
   return absl::OkStatus();
 }
 
-bool LinkUnchanged(const BackedUpFile& file, const FoundBackup& last, const fs::path& to, Progress& progress) {
+// Returns BackedUpFile::tail, or "" if the peer does not send it. The download then reports why.
+std::string FetchTail(const PeerFiles& from, const BackedUpFile& table) {
+  const absl::StatusOr<std::string> tail = ReadPiece(from, table, table.bytes - std::min(table.bytes, kTableTailBytes));
+  return tail.ok() ? HashOfTail(*tail) : "";
+}
+
+bool LinkUnchanged(const PeerFiles& from, BackedUpFile file, const FoundBackup& last, const fs::path& to,
+                   Progress& progress) {
   const auto known = std::ranges::find(last.list.files, file.path, &BackedUpFile::path);
-  if (known == last.list.files.end() || known->bytes != file.bytes || known->modified != file.modified) return false;
+  if (known == last.list.files.end()) return false;
+  file.tail = FetchTail(from, file);
+  if (!known->IsSameTableAs(file)) return false;
   if (ChecksumOf(last.path / file.path, progress).value_or("") != known->checksum) return false;
   std::error_code error;
   fs::create_hard_link(last.path / file.path, to, error);
@@ -87,11 +102,11 @@ absl::StatusOr<std::uint64_t> GatherFiles(const PeerFiles& from, const FoundBack
     const fs::path to = into / file.path;
     DAYBOOK_RETURN_IF_ERROR(CreateFolders(to.parent_path()));
     const bool is_table = file.path.ends_with(".sst");
-    if (!is_table || last == nullptr || !LinkUnchanged(file, *last, to, progress)) {
+    if (!is_table || last == nullptr || !LinkUnchanged(from, file, *last, to, progress)) {
       DAYBOOK_RETURN_IF_ERROR(Download(from, file, to, progress));
       if (is_table) transferred += file.bytes;
     }
-    // The next backup recognizes a table by this time. Without it, the table is only transferred again.
+    // The next backup reuses a table only if it has this time. Otherwise, the table is transferred again.
     const timespec modified = absl::ToTimespec(absl::FromUnixNanos(file.modified));
     utimensat(AT_FDCWD, to.c_str(), std::array{modified, modified}.data(), 0);
   }

@@ -1,4 +1,6 @@
+#include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <sstream>
 #include <string>
 
@@ -7,6 +9,7 @@
 #include "daybook/tool/backup_command.h"
 #include "daybook/tool/data_source.h"
 #include "daybook/tool/events_command.h"
+#include "daybook/tool/files.h"
 #include "daybook/tool/inspect_command.h"
 #include "daybook/tool/promote_command.h"
 #include "daybook/tool/verify_command.h"
@@ -73,6 +76,29 @@ TEST_F(PartialBackupTest, PeersFilesNeedTheTicketAndMissingPartitionsAreNamed) {
   EXPECT_FALSE(tool::MakeBackup(*source, "a", PathOf("backups"), {}).ok());
   EXPECT_TRUE(std::filesystem::is_empty(PathOf("backups")));
   EXPECT_THAT(later->CatchUp().status().ToString(), HasSubstr("has supplied partition"));
+}
+
+TEST_F(PartialBackupTest, APeersTableIsNotReusedForItsNameSizeAndTime) {
+  const auto source = tool::DataSource::Open(AddressOf("a")).value();
+  ASSERT_EQ(source->CatchUp().value(), "");
+  const tool::PeerFiles peers = *source->peer_files();
+  tool::FoundBackup last = tool::MakeBackup(*source, "a", PathOf("backups"), {}).value().backup;
+  const auto table = std::ranges::find_if(peers.files, [](const auto& file) { return file.path.ends_with(".sst"); });
+  ASSERT_NE(table, peers.files.end());
+  EXPECT_EQ(tool::GatherFiles(peers, &last, PathOf("same")).value(), 0U);
+
+  // The last backup gets another table of this name, size and time.
+  const std::string original = tool::ReadFile(last.path / table->path).value();
+  const std::string other(original.size(), 'x');
+  std::ofstream(last.path / table->path, std::ios::binary) << other;
+  tool::BackedUpFile& listed = *std::ranges::find(last.list.files, table->path, &tool::BackedUpFile::path);
+  tool::Progress progress("checked", other.size());
+  listed.checksum = tool::ChecksumOf(last.path / table->path, progress).value();
+  for (const std::string tail : {"0123456789abcdef", ""}) {  // a manifest may have no tails
+    listed.tail = tail;
+    EXPECT_EQ(tool::GatherFiles(peers, &last, PathOf("other" + tail)).value(), table->bytes);
+    EXPECT_TRUE(tool::ReadFile(PathOf("other" + tail) + "/" + table->path).value() == original);
+  }
 }
 
 TEST_F(PartialBackupTest, NoCommandTakesAPartialDirectoryForTheWholeLog) {

@@ -52,7 +52,7 @@ file(WRITE ${daybook_test_sources} "")
 # label says what it needs (CONTRIBUTING.md); without one it is a unit test. SLOW is a GoogleTest filter:
 # tests that match it are also labelled slow, and ./dev test --quick leaves them out. COSTLY puts all of them into
 # the second tier, so that the first does not compile the executable. The quick unit tests of the framework, of the
-# tutorial and of Beneficiary are also labelled starter: ./dev test runs them by default.
+# payee example and of Beneficiary are also labelled starter: ./dev test runs them by default.
 function(daybook_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "COSTLY" "LABEL;PREFIX;SHARED;SLOW;TIMEOUT" "SOURCES;DEPS")
   if(NOT arg_TIMEOUT)

@@ -1,4 +1,4 @@
-# The service that docs/tutorial.md builds.
+# A small service with an aggregate, a projection and a process manager.
 daybook_add_protos(payee_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTOS payee/v1/payee.proto)
 
 add_library(payee_domain STATIC directory.cc expiry.cc payee.cc)

@@ -6,8 +6,8 @@ include(GNUInstallDirs)
 
 # template/ is the project that `daybook new` writes. The program carries its files.
 set(template_files
-  .devcontainer/devcontainer.json .dockerignore .gitignore CMakeLists.txt Containerfile README.md item.cc item.h
-  items.cc items.h main.cc proto/my_service/v1/item.proto service.cc service.h tests/item_test.cc tests/service_test.cc)
+  .devcontainer/devcontainer.json .dockerignore .gitignore CMakeLists.txt Containerfile README.md
+  proto/my_service/v1/item.proto service.cc tests/service_test.cc)
 set(template_source ${CMAKE_CURRENT_BINARY_DIR}/template_files.cc)
 list(TRANSFORM template_files PREPEND template/ OUTPUT_VARIABLE template_paths)
 add_custom_command(

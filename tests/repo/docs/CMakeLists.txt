@@ -32,8 +32,13 @@ if(TARGET payee_service)
     PROTOS recipes/v1/corrections.proto recipes/v1/periods.proto recipes/v1/retention.proto shop/v1/customer.proto
            shop/v1/events.proto
     DEPS daybook::proto)
-  daybook_test(docs_guides_test SOURCES guides_test.cc recipes/recipes_test.cc
+  daybook_test(docs_guides_test SOURCES guides_test.cc recipes/recipes_test.cc tutorial_test.cc
     DEPS docs_guides_proto daybook::app daybook::erasure daybook::http_testing daybook::subscriptions daybook::testing)
+  # The tutorial continues the project that `daybook new` writes.
+  daybook_add_protos(docs_template_proto ROOT ${PROJECT_SOURCE_DIR}/framework/daybook/tool/template/proto
+    PROTOS my_service/v1/item.proto DEPS daybook::proto)
+  daybook_add_protos(docs_tutorial_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTOS my_service/v1/closing.proto)
+  target_link_libraries(docs_guides_test PRIVATE docs_template_proto docs_tutorial_proto daybook::auth)
   target_include_directories(docs_guides_test PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_definitions(docs_guides_test PRIVATE
     RECORDED_SCHEMAS="${CMAKE_CURRENT_SOURCE_DIR}/proto/recorded.textproto")

@@ -1,4 +1,4 @@
-"""Cross-compiles the tutorial's service and the store's tests for arm64, and runs them under qemu.
+"""Cross-compiles the payee example and the store's tests for arm64, and runs them under qemu.
 
 It needs Debian and micromamba.
 Emulation checks the code for that processor, and its stored formats. It does not check Arm's weaker memory ordering.
@@ -99,7 +99,7 @@ class Arm64Test(unittest.TestCase):
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("payee", type=os.path.abspath, help="the tutorial's service as built for this machine")
+    parser.add_argument("payee", type=os.path.abspath, help="the payee example as built for this machine")
     parser.add_argument("--all", action="store_true", help="all of the store's tests, which takes hours")
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(1 << 31))
     ARGS, rest = parser.parse_known_args()

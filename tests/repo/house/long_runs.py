@@ -175,7 +175,7 @@ RUNS: dict[str, tuple[str, str, list[object]]] = {
         [],
     ),
     "arm64": (
-        "the store's tests and the tutorial's service, cross-compiled and run under qemu, on data from x86: 30 minutes",
+        "the store's tests and the payee example, cross-compiled and run under qemu, on data from x86: 30 minutes",
         "tests.repo.house.arm64",
         [RELEASE / "examples" / "payee" / "payee"],
     ),

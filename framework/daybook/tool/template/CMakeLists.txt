@@ -14,23 +14,18 @@ find_package(Daybook 0.1 CONFIG REQUIRED COMPONENTS app auth erasure subscriptio
 
 daybook_add_protos(my_service_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/proto PROTOS my_service/v1/item.proto
                    DEPS daybook::proto)
+set(libraries my_service_proto daybook::app daybook::auth daybook::erasure daybook::subscriptions)
 
-# Everything except main, shared by the program and the tests.
-add_library(my_service_parts STATIC item.cc items.cc service.cc)
-target_include_directories(my_service_parts PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(my_service_parts PUBLIC my_service_proto daybook::app daybook::auth daybook::erasure
-                      daybook::subscriptions)
+add_executable(my-service service.cc)
+target_link_libraries(my-service PRIVATE ${libraries})
 # Parsing Daybook's headers is half of the compile time. Precompiled, they are not parsed again after each change.
-target_precompile_headers(my_service_parts PRIVATE <daybook/app/app.h>)
-
-add_executable(my-service main.cc)
-target_link_libraries(my-service PRIVATE my_service_parts)
+target_precompile_headers(my-service PRIVATE <daybook/app/app.h>)
 daybook_use_jemalloc(my-service)  # the allocator of Daybook's benchmarks; skipped with sanitizers
 daybook_install_programs(my-service)
 
 enable_testing()
-add_executable(my_service_test tests/item_test.cc tests/service_test.cc)
-target_link_libraries(my_service_test PRIVATE my_service_parts daybook::testing daybook::http_testing
+add_executable(my_service_test tests/service_test.cc)
+target_link_libraries(my_service_test PRIVATE ${libraries} daybook::testing daybook::http_testing
                       daybook::testing_store GTest::gtest_main)
 target_precompile_headers(my_service_test PRIVATE <daybook/app/app.h> <daybook/testing/spec.h> <gtest/gtest.h>)
 target_compile_options(my_service_test PRIVATE -O0)  # tests run once, so compile time is what they cost

@@ -52,7 +52,7 @@ TEST_F(NewCommandTest, TheProjectHasItsOwnNameEverywhere) {
   EXPECT_THAT(out_.str(), AllOf(HasSubstr("cd " + project.string() + "\n"), HasSubstr("build/order-desk. ")));
   EXPECT_THAT(PathsIn(project), Contains("proto/order_desk/v1/item.proto"));
   EXPECT_THAT(testing::BytesOfFile(project / "CMakeLists.txt"), HasSubstr("project(order-desk LANGUAGES CXX)"));
-  EXPECT_THAT(testing::BytesOfFile(project / "item.h"), HasSubstr("#ifndef ORDER_DESK_ITEM_H_"));
+  EXPECT_THAT(testing::BytesOfFile(project / "service.cc"), HasSubstr("#ifndef ORDER_DESK_TEST"));
   for (const std::string& path : PathsIn(project)) {
     const std::string text = path + (fs::is_regular_file(project / path) ? testing::BytesOfFile(project / path) : "");
     for (const char* name : {"my-service", "my_service", "MY_SERVICE"}) EXPECT_THAT(text, Not(HasSubstr(name)));

@@ -1,4 +1,5 @@
-#include "service.h"
+#define MY_SERVICE_TEST
+#include "../service.cc"  // NOLINT(bugprone-suspicious-include)
 
 #include <gtest/gtest.h>
 
@@ -8,16 +9,51 @@
 
 #include "daybook/http/testing/client.h"
 #include "daybook/testing/eventually.h"
+#include "daybook/testing/spec.h"
 #include "daybook/testing/temporary_directory.h"
 
 namespace my_service {
 namespace {
 
+using daybook::Code;
 using daybook::http::testing::Client;
 using daybook::testing::Eventually;
+using ItemSpec = daybook::testing::Spec<Item>;
+
+v1::CreateItem Create(const std::string& name) {
+  v1::CreateItem command;
+  command.set_name(name);
+  return command;
+}
+v1::CloseItem Close(const std::string& reason) {
+  v1::CloseItem command;
+  command.set_reason(reason);
+  return command;
+}
+v1::ItemCreated Created(const std::string& name) {
+  v1::ItemCreated event;
+  event.set_name(name);
+  return event;
+}
+v1::ItemClosed Closed(const std::string& reason) {
+  v1::ItemClosed event;
+  event.set_reason(reason);
+  return event;
+}
+
+TEST(ItemSpec, IsCreatedOnceWithAName) {
+  ItemSpec().When(Create("Desk")).Then(Created("Desk")).ThenRetryIsUnchanged();
+  ItemSpec().When(Create("")).ThenRejected(Code::kInvalidArgument, "VALIDATION_FAILED", {"/name"});
+  ItemSpec().Given(Created("Desk")).When(Create("Chair")).ThenRejected(Code::kAlreadyExists, "ITEM_EXISTS");
+}
+
+TEST(ItemSpec, IsClosedOnce) {
+  ItemSpec().Given(Created("Desk")).When(Close("sold")).Then(Closed("sold")).ThenRetryIsUnchanged();
+  ItemSpec().When(Close("sold")).ThenRejected(Code::kNotFound, "ITEM_NOT_FOUND");
+}
 
 // Starts the service on an empty directory and free ports.
-class ServiceTest : public ::testing::Test {
+class ItemServiceTest : public ::testing::Test {
  protected:
   void SetUp() override { Start(); }
 
@@ -33,7 +69,7 @@ class ServiceTest : public ::testing::Test {
   std::unique_ptr<daybook::RunningApp> running_;
 };
 
-TEST_F(ServiceTest, AnItemSurvivesARestart) {
+TEST_F(ItemServiceTest, AnItemSurvivesARestart) {
   const std::string closed = R"({"id":"desk","name":"Desk","status":"STATUS_CLOSED","version":2})";
   {
     Client client(running_->http_port());
@@ -54,7 +90,7 @@ TEST_F(ServiceTest, AnItemSurvivesARestart) {
   })) << shown;
 }
 
-TEST_F(ServiceTest, ASubscriberGetsTheEvents) {
+TEST_F(ItemServiceTest, ASubscriberGetsTheEvents) {
   Client client(running_->http_port());
   ASSERT_TRUE(client.Send("PUT", "/items/desk", {}, R"({"name":"Desk"})").ok());
   const auto page = client.Get("/events?subject=item/desk");

@@ -265,6 +265,21 @@ def check_todo(source):
             yield source.line_at(m.start()), "todo", "do it, or return kUnimplemented and say what is not built"
 
 
+NAMED_FILE = re.compile(r"(?<![\w/.*-])(?:[\w-]+/)+[\w-]+\.(?:h|cc|md|proto)\b")
+
+
+def check_named_files(source):
+    """A comment's path starts in a folder above its file, in the framework, in the schemas, or in their example."""
+    if not source.path.endswith((".h", ".cc", ".proto")):
+        return
+    folders = [*pathlib.PurePath(source.path).parents, "framework", "framework/daybook", "proto"]
+    if source.path.startswith("proto/"):
+        folders.append("examples/" + source.path.split("/")[1])
+    for m in NAMED_FILE.finditer(source.comments):
+        if not any((ROOT / folder / m[0]).exists() for folder in folders):
+            yield source.line_at(m.start()), "missing_file", f"{m[0]} does not exist: name the file that has it now"
+
+
 SYS_PATH_EDIT = re.compile(r"\bsys\.path(?:\.(?:insert|append|extend)\(|(?:\[.*?\])? *\+?=(?!=))")
 
 
@@ -315,6 +330,7 @@ def findings_in(source, list_of=read_list):
         yield from check(source)
     yield from check_internal_members(source)
     yield from check_using(source)
+    yield from check_named_files(source)
     yield from check_sys_path(source)
     yield from raw_log.check(source)
     yield from check_example_words(source)

@@ -323,6 +323,10 @@ TEST(A, B) {}
         self.assertEqual(rules(STORE, "// TO" + "DO: later\n"), ["todo"])
         self.assertEqual(rules(STORE, 'Use("TO' + 'DO");\n'), [])
 
+    def test_a_comment_names_only_files_that_exist(self):
+        self.assertEqual(rules(STORE, "// base/time_text.h formats it.\n"), ["missing_file"])
+        self.assertEqual(rules(STORE, "// See base/clock.h and docs/concepts.md.\n"), [])
+
     def test_what_no_cmakelists_names_is_not_compiled(self):
         source = Source(STORE, "int a;\n")
         self.assertEqual([r for _, r, _ in lint.findings_in(source, lambda _: None)], ["unlisted"])

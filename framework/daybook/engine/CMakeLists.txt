@@ -10,4 +10,4 @@ daybook_part_of_app(
           internal/upgrade/late_checks.cc internal/upgrade/log_sample.cc internal/upgrade/placement_guard.cc
           internal/upgrade/recent_timers.cc internal/upgrade/stored_work.cc internal/upgrade/tag_check.cc
           internal/upgrade/tag_watch.cc internal/upgrade/upgrade_check.cc internal/upgrade/waiting_work.cc
-          internal/upgrade/work_record.cc internal/upgrade/row_sample.cc)
+          internal/upgrade/work_record.cc internal/upgrade/row_sample.cc internal/past_state.cc)

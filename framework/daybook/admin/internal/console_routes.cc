@@ -21,6 +21,7 @@
 #include "daybook/console/internal/page.h"
 #include "daybook/console/internal/source.h"
 #include "daybook/engine/internal/engine_core.h"
+#include "daybook/engine/internal/past_state.h"
 #include "daybook/engine/internal/startup/model_rebuilds.h"
 #include "daybook/runtime/internal/aggregate_ops.h"
 
@@ -35,18 +36,16 @@ using console::internal::Source;
 
 constexpr std::size_t kConsoleQueueMax = 64;
 
-// Unlike a snapshot, the filtered events have no erased values.
+// A stream without events has the default state.
 absl::StatusOr<std::unique_ptr<Message>> ShownState(const ServiceParts& parts, Engine& engine, const StreamId& stream) {
-  DAYBOOK_ASSIGN_OR_RETURN(const bool is_filtered, EngineCore::Of(engine).HidesValuesOf(stream));
   const auto aggregate = std::ranges::find(parts.aggregates, stream.category(), &AggregatePart::category);
-  if (!is_filtered || aggregate == parts.aggregates.end())
-    return EngineCore::Of(engine).command_handler(stream.category()).Load(stream.key());
-  std::unique_ptr<Message> state(aggregate->fold.empty->New());
-  for (const auto events = engine.store().ReadStream(stream, Revision(1), store::Direction::kForwards);;) {
-    DAYBOOK_ASSIGN_OR_RETURN(const bool has_event, events->Next());
-    if (!has_event) return state;
-    DAYBOOK_RETURN_IF_ERROR(aggregate->fold.add(events->event().type, events->event().data, *state));
+  if (!stream.IsValid() || aggregate == parts.aggregates.end()) {
+    return absl::InvalidArgumentError("Name a stream of this service, as in payee/7.");
   }
+  absl::StatusOr<PastState> latest = ReadPastState(engine, stream, {});
+  if (absl::IsNotFound(latest.status())) return std::unique_ptr<Message>(aggregate->fold.empty->New());
+  DAYBOOK_RETURN_IF_ERROR(latest.status());
+  return std::move(latest->state);
 }
 
 // A partner can still know the values after a sweep, so a saga's own record of its erasures counts too.
@@ -127,7 +126,7 @@ class ConsoleRoutes {
     add("/console/causes", &console::internal::FindCauses);
     add("/console/state", [this](const Source&, const http::Query& query) { return LatestState(query); });
     AddProcessRoutes(source_, engine_, host);
-    AddStatePage(parts_.aggregates, engine_.store(), unqueued_);
+    AddStatePage(engine_, unqueued_);
     const auto replay = [this](http::Request request, http::Responder responder) {
       unqueued_.Find(http::Method::kGet, "/state").route->handler(std::move(request), std::move(responder));
     };
@@ -181,9 +180,6 @@ class ConsoleRoutes {
   // Unlike /state, it starts from the snapshot.
   absl::StatusOr<json::object> LatestState(const http::Query& query) {
     const StreamId stream = StreamId::Parse(query.Last("stream").value_or("")).value_or(StreamId());
-    if (!stream.IsValid() || std::ranges::count(EngineCore::Of(engine_).categories(), stream.category()) == 0) {
-      return absl::InvalidArgumentError("Name a stream of this service, as in payee/7.");
-    }
     DAYBOOK_ASSIGN_OR_RETURN(const auto state, ShownState(parts_, engine_, stream));
     return json::object{{"state", DecodedMessage(state->GetTypeName(), state->SerializeAsString())}};
   }

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "daybook/app/engine.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/http/router.h"
-#include "daybook/store/event_store.h"
 
 namespace daybook::app {
 
@@ -19,8 +19,8 @@ namespace daybook::app {
 //   GET /state?stream=payee/7&at=3                       after its third event
 //   GET /state?stream=payee/7&at=2026-03-01T12:00:00Z    after the last event recorded by then
 //
-// Thread safety: the page from any thread. The log outlives it.
-void AddStatePage(const std::vector<internal::AggregatePart>& aggregates, store::EventStore& log, http::Router& router);
+// Thread safety: the page from any thread. The engine outlives it.
+void AddStatePage(Engine& engine, http::Router& router);
 
 // The same for a data directory or a backup that no service uses; `at` = "" means now. Nothing in it changes.
 absl::Status PrintState(const std::vector<internal::AggregatePart>& aggregates, const std::string& data_dir,

@@ -112,7 +112,9 @@ async function revisionOf(stream, text = "") {
     if (Number.isSafeInteger(revision) && revision >= 0) return revision;
     throw new Error("Enter a revision, as in 3, or a time, as in 2026-03-01 12:00.");
   }
-  const {events} = await get("console/events", {stream, ...timeRange({to: text})});
+  const at = fullTime(text, "00:00:00.000000");
+  if (has("state")) return (await get("state", {stream, at})).revision;
+  const {events} = await get("console/events", {stream, to: at});
   if (events.length === 0) throw new Error(`${stream} had no events at that time. Enter a later one.`);
   return events[0].revision;
 }

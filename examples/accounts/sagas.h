@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_ACCOUNTS_SAGAS_H_
 #define DAYBOOK_ACCOUNTS_SAGAS_H_
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 #include "absl/time/time.h"
 #include "accounts/account.h"
 #include "accounts/v1/partners.pb.h"
+#include "daybook/core/outbox.h"
 #include "daybook/process/saga.h"
 
 namespace accounts {
@@ -84,6 +86,18 @@ struct Provisioning {
   }
 };
 // [saga]
+
+// Erases the holder's name seven years after an account's deactivation.
+// [retention]
+struct Retention {
+  static constexpr std::string_view kCategory = "retention";
+  using Input = std::variant<v1::AccountDeactivated>;
+
+  static void On(const Account::State&, const daybook::Recorded<v1::AccountDeactivated>& r, daybook::Outgoing& out) {
+    out.Schedule("forget", r.metadata.recorded_at + std::chrono::years(7), r.stream, v1::ForgetHolder());
+  }
+};
+// [retention]
 
 }  // namespace accounts
 

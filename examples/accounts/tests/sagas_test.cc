@@ -4,6 +4,7 @@
 #include <google/protobuf/empty.pb.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -14,6 +15,7 @@
 #include "daybook/process/call.h"
 #include "daybook/process/testing/simulation.h"
 #include "daybook/testing/internal/data_fault.h"
+#include "daybook/testing/outbox_spec.h"
 #include "daybook/testing/process_spec.h"
 
 namespace accounts {
@@ -34,6 +36,14 @@ TEST(AccountSagasSpec, DisablingWaitsForTheCardAndThenUndoesBothSteps) {
   spec.WhenAnswered("issue card", Make<v1::Card>("id: 'c1'")).ThenCalls("cancel card", order);
   spec.WhenAnswered("cancel card", Empty()).ThenCalls("close ledger", order);
   // [spec]
+}
+
+TEST(AccountSagasSpec, TheHolderIsForgottenSevenYearsAfterTheDeactivation) {
+  const daybook::Timestamp closed = daybook::ParseTimestamp("2012-03-01T00:00:00Z").value();
+  daybook::testing::OutboxSpec<Retention, Account> spec;
+  spec.At(closed).When(v1::AccountDisabled()).ThenNothing();
+  spec.When(v1::AccountDeactivated());
+  spec.ThenSchedules("forget", closed + std::chrono::years(7), "account/1", v1::ForgetHolder());
 }
 
 TEST(AccountSagasSpec, AnAccountIsRejectedWithTheValidatorsReason) {

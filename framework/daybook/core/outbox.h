@@ -59,7 +59,8 @@ class Outgoing {
         {Action::Kind::kCall, std::string(to), std::string(request.GetTypeName()), request.SerializeAsString()});
   }
 
-  // Sends a command at the time `due`; it takes effect once. Replaces this aggregate's timer with the same name.
+  // Sends a command at the time `due`, or at once if that has passed; it takes effect once. Replaces this aggregate's
+  // timer with the same name.
   template <class Message>
   void Schedule(std::string_view timer, Timestamp due, StreamId stream, const Message& command) {
     actions_.push_back({Action::Kind::kSchedule, std::string(timer), std::string(command.GetTypeName()),

@@ -30,6 +30,6 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_test(process_test
     SOURCES tests/call_queue_test.cc tests/call_test.cc tests/clock_test.cc tests/due_deadlines_test.cc
             tests/growth_test.cc tests/list_front_test.cc tests/partitions_test.cc tests/power_loss_test.cc
-            tests/process_test.cc tests/inline_steps_test.cc tests/state_copies_test.cc
-    DEPS daybook::process daybook::rocks daybook::testing daybook::testing_faults daybook_test_proto)
+            tests/process_test.cc tests/inline_steps_test.cc tests/state_copies_test.cc tests/absolute_deadline_test.cc
+    DEPS daybook::process_testing daybook::rocks daybook::testing daybook::testing_faults daybook_test_proto)
 endif()

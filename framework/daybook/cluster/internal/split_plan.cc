@@ -185,6 +185,7 @@ absl::StatusOr<std::optional<store::InputPosition>> SplitPlan::Inherit(const sto
     return NewPosition(child, {PartitionId(static_cast<std::uint32_t>(child % logs_)), cursor});
   };
   OutboxProgress translated = {{translate(old.cursors.calls), translate(old.cursors.timers)}};
+  translated.calls_done = translate(old.calls_done);
   for (const Position held : old.held) {
     if (children_[child].shares[child % logs_].from.Has(held)) translated.held.insert(translate(held));
   }

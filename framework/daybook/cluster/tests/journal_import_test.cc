@@ -314,7 +314,7 @@ TEST(JournalImportOfProcessesTest, AHeldAggregateOfAnOutboxStaysHeldInItsPartiti
   const auto progress_of = [&](std::size_t child) {
     return OutboxProgress::Parse(plan.Inherit(input, child)->value().value).value();
   };
-  EXPECT_EQ(progress_of(0), (OutboxProgress{{Position(1), Position(1)}}));
+  EXPECT_EQ(progress_of(0), (OutboxProgress{{Position(1), Position(1)}, {}, Position(1)}));
   EXPECT_EQ(progress_of(1), (OutboxProgress{{Position(1), Position(1)}, {Position(1)}}));
 }
 

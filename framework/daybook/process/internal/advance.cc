@@ -194,14 +194,13 @@ v1::ProcessAdvanced Advance(const ProcessState& process, const Effects& effects,
   if (effects.ended) return out;
   const bool is_ahead = wall_us > 0 && context.now.micros() - wall_us > kEventsAheadMaxUs;
   const Timestamp now = is_ahead ? Timestamp::FromMicros(wall_us) : context.now;
-  std::map<std::string, std::int64_t> due;  // of several with one name the last one counts
-  for (const Reaction::Deadline& deadline : effects.deadlines) {
-    due[deadline.name] = daybook::internal::DueAt(now, deadline.after).micros();
-  }
-  for (const auto& [name, at] : due) {
+  std::map<std::string, const Reaction::Deadline*> last;  // of several with one name the last one counts
+  for (const Reaction::Deadline& deadline : effects.deadlines) last[deadline.name] = &deadline;
+  for (const auto& [name, deadline] : last) {
     v1::SetDeadline& set = *out.add_deadlines();
     set.set_name(name);
-    set.set_due_us(at);
+    set.set_due_us(deadline->Due(now).micros());
+    set.set_is_absolute(deadline->at.has_value());
   }
   return out;
 }

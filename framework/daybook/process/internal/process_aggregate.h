@@ -51,6 +51,7 @@ struct ProcessAggregate {
     if (input.verb() == v1::ProcessInput::VERB_STOP) reaction.End();
     v1::ProcessAdvanced advanced =
         internal::Advance(process, reaction, internal::CauseOf(input, process), input.wall_us(), context);
+    for (v1::SetDeadline& set : *advanced.mutable_deadlines()) set.set_is_from_backlog(input.is_backlog());
     advanced.set_position(input.position());
     advanced.set_state(state.SerializeAsString());
     return Emit(std::move(advanced));

@@ -15,6 +15,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/bus/internal/command_record.h"
+#include "daybook/codec/internal/envelope.h"
 #include "daybook/core/internal/log_place.h"
 #include "daybook/process/internal/advance.h"
 #include "daybook/process/internal/refusals.h"
@@ -54,6 +55,13 @@ bool IsUnknownElsewhere(const absl::Status& status) {
 
 bool IsDeadline(const TodoRow& row) { return row.key.starts_with(internal::kDeadlines); }
 
+bool MayOvertakeInputs(const TodoRow& row) { return IsDeadline(row) && !internal::FollowsEvents(row.value); }
+
+bool WasRecordedBefore(const v1::ProcessInput& input, Timestamp time) {
+  const absl::StatusOr<EventMetadata> metadata = codec::DecodeEnvelope(input.envelope());
+  return metadata.ok() && metadata->recorded_at < time;
+}
+
 std::string ProcessOf(const TodoRow& row) {
   if (IsDeadline(row)) return internal::ReadDeadlineKey(row.key).process_key;
   return std::string(internal::ReadProcessKey(row.value));
@@ -75,7 +83,11 @@ absl::Status ProcessRunner::CheckNotDeclared(std::string_view category) {
         "the process manager ", ToAbsl(stream.category()),
         " began with the events after its first start, so it cannot begin with the first event of the log now"));
   };
-  for (runtime::Partition* const log : partition_.parts()) {
+  return impl_->CheckLogs(check);
+}
+
+absl::Status ProcessRunner::Impl::CheckLogs(const std::function<absl::Status(runtime::Partition&)>& check) {
+  for (runtime::Partition* const log : partition.parts()) {
     const absl::Status checked = check(*log);
     // With --copies, the peers may be starting too. The check then precedes this instance's leadership.
     DAYBOOK_RETURN_IF_ERROR(absl::IsUnavailable(checked) ? log->AtEachTerm(check) : checked);
@@ -252,7 +264,7 @@ void ProcessRunner::Impl::Turn::Recount() {
 
 void ProcessRunner::Impl::QueueFirst(Turn& turn, TodoRow row) {
   waiting_bytes += row.value.size();
-  turn.waiting.insert(std::find_if_not(turn.waiting.begin(), turn.waiting.end(), IsDeadline), std::move(row));
+  turn.waiting.insert(std::find_if_not(turn.waiting.begin(), turn.waiting.end(), MayOvertakeInputs), std::move(row));
 }
 
 void ProcessRunner::Impl::TakeNext(Turn& turn) {
@@ -275,8 +287,8 @@ void ProcessRunner::Impl::Retry(Kind& kind) {
       continue;
     }
     // What fails does not keep a deadline from being reached.
-    std::stable_partition(turn->second.waiting.begin(), turn->second.waiting.end(), IsDeadline);
-    if (!turn->second.waiting.empty() && IsDeadline(turn->second.waiting.front())) {
+    std::stable_partition(turn->second.waiting.begin(), turn->second.waiting.end(), MayOvertakeInputs);
+    if (!turn->second.waiting.empty() && MayOvertakeInputs(turn->second.waiting.front())) {
       TodoRow failed = std::move(turn->second.row);
       TakeNext(turn->second);
       QueueFirst(turn->second, std::move(failed));
@@ -351,10 +363,11 @@ void ProcessRunner::Impl::Offer(Kind& kind, Side side, std::string name, TodoRow
     Begin(kind, side, found->first, turn);
   } else if (turn.row.key == row.key) {
     return;  // it is given again
-  } else if (kind.outbox == nullptr && IsDeadline(row) && !row.key.ends_with(internal::kSagaTimeout)) {
+  } else if (kind.outbox == nullptr && MayOvertakeInputs(row) && !row.key.ends_with(internal::kSagaTimeout)) {
     QueueFirst(turn, std::move(row));  // an outbox has no inputs to overtake
   } else {
-    if (waiting_bytes + row.value.size() > daybook::internal::FitCache(kWaitingBytesMax)) std::string().swap(row.value);
+    const bool fits = waiting_bytes + row.value.size() <= daybook::internal::FitCache(kWaitingBytesMax);
+    if (!fits && !IsDeadline(row)) std::string().swap(row.value);
     waiting_bytes += row.value.size();
     turn.waiting.push_back(std::move(row));
   }
@@ -406,7 +419,9 @@ void ProcessRunner::Impl::GiveRow(Kind& kind, const std::string& name, const Tur
   }
   v1::TodoInput todo;
   todo.ParseFromString(turn.row.value);
-  Give(kind, Side::kTakes, name, name, turn.row.key, std::move(*todo.mutable_input()));
+  v1::ProcessInput& input = *todo.mutable_input();
+  input.set_is_backlog(own.MayBeDone(Unpack(input.position())) && WasRecordedBefore(input, started_at));
+  Give(kind, Side::kTakes, name, name, turn.row.key, std::move(input));
 }
 
 void ProcessRunner::Impl::Give(Kind& kind, Side side, const std::string& name, const std::string& process_key,

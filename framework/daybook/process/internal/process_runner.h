@@ -131,7 +131,8 @@ class ProcessRunner {
     return AddWith<P, kFrom>(internal::StepCodeOf<P, A, As...>());
   }
   // Internal to the framework: adds an outbox, whose aggregates and to-do list were added by App::Outbox.
-  absl::Status AddOutbox(const internal::OutboxCode& code);
+  // kFailedPrecondition: as for Add.
+  absl::Status AddOutbox(const internal::OutboxCode& code, From from);
 
   void Start();
 

@@ -142,7 +142,7 @@ class Simulator final {
   void TakeInput(Process& process);
   void SendCommand(Process& process);
   void MakeCall(Process& process, const std::string& row);
-  void TakeDeadline(Process& process);
+  void TakeDeadline(Process& process, const std::string& row);
   void Give(const Process& process, const google::protobuf::Message& input, const Known& known);
   std::optional<v1::Refusal> Execute(const SimulatedCommand& command);
   PartitionId PartitionOf(const StreamId& stream) const;

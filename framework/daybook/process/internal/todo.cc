@@ -49,6 +49,11 @@ std::string DeadlineRow(std::int64_t due_us, std::string_view process_key, const
                       absl::string_view("\0", 1), name);
 }
 
+std::string_view DeadlineValueOf(const v1::SetDeadline& deadline) {
+  if (deadline.is_absolute()) return kAbsoluteDeadline;
+  return deadline.is_from_backlog() ? kBacklogDeadline : kPlainDeadline;
+}
+
 // The row of a command or a call that was answered or no longer counts.
 void DeleteById(std::string_view id, ViewWriter& out) {
   const std::string entry = absl::StrCat("i", ToAbsl(id));
@@ -151,7 +156,9 @@ void Advance(const Recorded<v1::ProcessAdvanced>& recorded, bool lists_inputs, V
   }
   if (event.has_reached()) out.Delete(DeadlineRow(event.reached().due_us(), key, event.reached().name()));
   for (const v1::SetDeadline& gone : event.cancelled()) out.Delete(DeadlineRow(gone.due_us(), key, gone.name()));
-  for (const v1::SetDeadline& set : event.deadlines()) out.Put(DeadlineRow(set.due_us(), key, set.name()), "1");
+  for (const v1::SetDeadline& set : event.deadlines()) {
+    out.Put(DeadlineRow(set.due_us(), key, set.name()), DeadlineValueOf(set));
+  }
 }
 
 void AdvanceLetters(const Recorded<v1::ProcessAdvanced>& recorded, ViewWriter& out) {

@@ -21,7 +21,7 @@
 //   e POSITION                -> TodoInput: an event to take
 //   c POSITION INDEX          -> TodoCommand: a command to send
 //   q TO 0 POSITION INDEX     -> TodoCall: a call to the outside, by the name of who is called
-//   d DUE PROCESS-KEY 0 NAME  -> nothing: a deadline
+//   d DUE PROCESS-KEY 0 NAME  -> a deadline: kPlainDeadline or one of the two values after it
 //   l ID                      -> TodoLetter: a dead letter of an outbox
 //   i ID                      -> the key of the row of the command or call with this id
 //   k PROCESS-KEY             -> nothing: a process with this key was started, or will be
@@ -75,6 +75,13 @@ struct TodoRow {
   std::string key;
   std::string value;
 };
+
+// The values of deadlines' rows.
+inline constexpr std::string_view kPlainDeadline = "1";
+inline constexpr std::string_view kBacklogDeadline = "2";
+inline constexpr std::string_view kAbsoluteDeadline = "3";
+// Returns whether the deadline with this value waits for the events that are stored when it becomes due.
+inline bool FollowsEvents(std::string_view value) { return value == kBacklogDeadline || value == kAbsoluteDeadline; }
 
 // Keys, for those who work the list off.
 inline constexpr std::string_view kInputs = "e";

@@ -15,7 +15,7 @@
 
 namespace daybook::process {
 
-// Where in the log a process manager starts.
+// Where in the log a process manager or an outbox's timers start.
 enum class From {
   kNow,        // at the events stored after its first run; older events are ignored
   kBeginning,  // at the first event of the log

@@ -24,13 +24,15 @@ TEST(DueDeadlinesTest, OneThatWasToldIsDueOnceTheListShowsAllOfThatTimeAndItAsks
   EXPECT_FALSE(deadlines.IsWaiting(stored));  // it has yet to look
   deadlines.Refill(list, now, told, stored);
   const std::string row = DeadlinesFrom(now.micros()) + "ada" + std::string(1, '\0') + "idle";
-  deadlines.Add(row);
+  deadlines.Add({row, std::string(kAbsoluteDeadline)});
   EXPECT_TRUE(deadlines.IsWaiting(stored));
-  EXPECT_EQ(deadlines.TakeDue(now), std::nullopt);  // an earlier one may still come
+  EXPECT_FALSE(deadlines.TakeDue(now).has_value());  // an earlier one may still come
   EXPECT_FALSE(deadlines.IsWaiting(told));
   deadlines.Refill(list, now, told, told);
   EXPECT_FALSE(deadlines.IsWaiting(told));
-  EXPECT_EQ(deadlines.TakeDue(now), row);
+  const TodoRow due = deadlines.TakeDue(now).value_or(TodoRow());
+  EXPECT_EQ(due.key, row);
+  EXPECT_EQ(due.value, kAbsoluteDeadline);
 }
 
 }  // namespace

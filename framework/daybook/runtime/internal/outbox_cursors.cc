@@ -21,7 +21,8 @@ namespace {
 OutboxCursors BeforeHolds(const OutboxProgress& progress) {
   if (progress.held.empty()) return progress.cursors;
   const Position limit(progress.held.begin()->value() - 1);
-  return {std::min(progress.cursors.calls, limit), std::min(progress.cursors.timers, limit)};
+  return {std::max(std::min(progress.cursors.calls, limit), progress.calls_done),
+          std::min(progress.cursors.timers, limit)};
 }
 
 }  // namespace
@@ -37,6 +38,7 @@ absl::StatusOr<OutboxProgress> OutboxProgress::Parse(std::string_view text) {
   }
   const std::size_t first = numbers.size() == 2 ? 0 : 2;
   OutboxProgress progress = {{Position(numbers[first]), Position(numbers[first + 1])}};
+  progress.calls_done = Position(numbers[0]);
   std::uint64_t position = 0;
   for (std::size_t i = 4; i < numbers.size(); ++i) {
     position += numbers[i];

@@ -40,6 +40,8 @@ struct OutboxProgress {
 
   OutboxCursors cursors;
   std::set<Position> held = {};  // the first unfinished event of each held aggregate
+  // No call is left to make for the events up to here, even for those of held aggregates.
+  Position calls_done = {};
 };
 
 }  // namespace daybook::runtime::internal

@@ -58,7 +58,7 @@ void OutboxHandovers::Add(Ticket ticket, const OutboxWork& work, Timer timer, co
     *message.mutable_command() = CommandOf(work);
   } else {
     message.mutable_timer()->set_name(action.name);
-    message.mutable_timer()->set_due_us(std::max<std::int64_t>(action.due.micros(), 0));
+    message.mutable_timer()->set_due_us(action.due.micros());
     *message.mutable_timer()->mutable_command() = CommandOf(work);
   }
   if (!work.cause.traceparent.empty()) NoteTracedInput();

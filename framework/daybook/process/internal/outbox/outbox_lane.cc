@@ -44,7 +44,7 @@ OutboxLane::OutboxLane(OutboxSetup& setup, runtime::Partition& log, runtime::int
       stored_(std::move(stored)),
       holds_(setup, log.options().partition, held),
       handovers_(setup, log),
-      reader_(setup, log, stored_.cursors, std::move(held)) {}
+      reader_(setup, log, stored_, std::move(held)) {}
 
 OutboxLane::~OutboxLane() {
   setup_.open_calls -= calls_.size();
@@ -191,7 +191,8 @@ void OutboxLane::StoreCursors() {
   DAYBOOK_CHECK(calls_.empty() || stored_.cursors.calls <= before_oldest(calls_), "the cursor has passed no open call");
   const runtime::internal::OutboxProgress next = {{std::max(stored_.cursors.calls, before_oldest(calls_)),
                                                    std::max(stored_.cursors.timers, before_oldest(timers_))},
-                                                  holds_.Positions()};
+                                                  holds_.Positions(),
+                                                  stored_.calls_done};
   if (next == stored_ && !needs_store_) return;
   stored_ = next;
   needs_store_ = false;

@@ -26,6 +26,8 @@ constexpr absl::Duration kHeldRetryTime = absl::Milliseconds(50);  // in each in
 // After so many batches without work, the reader lets events collect instead of waking for every commit.
 constexpr std::size_t kIdleBatchesMax = 64;
 constexpr absl::Duration kIdlePause = absl::Milliseconds(50);
+// A lane that has not caught up counts as having read until the time 0, so no timer may be due by then.
+constexpr Timestamp kEarliestDue = Timestamp::FromMicros(1);
 
 // Receivers deduplicate by this id, so it can never change. `repeats` counts the event's earlier actions with this
 // name.
@@ -48,13 +50,14 @@ absl::StatusOr<HeldEvents> ReadHeldEvents(store::EventStore& log, const std::set
   return held;
 }
 
-OutboxReader::OutboxReader(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxCursors from,
+OutboxReader::OutboxReader(OutboxSetup& setup, runtime::Partition& log, const runtime::internal::OutboxProgress& from,
                            HeldEvents held)
     : setup_(setup),
       log_(log),
-      from_(from),
+      from_(from.cursors),
+      calls_done_(from.calls_done),
       held_(std::move(held)),
-      news_{{}, from.oldest(), {}, {}},
+      news_{{}, from_.oldest(), {}, {}},
       thread_(daybook::internal::StartThread("outbox", [this](const std::stop_token& stop) { Run(stop); })) {}
 
 OutboxReader::~OutboxReader() {
@@ -253,6 +256,8 @@ void OutboxReader::AddActions(std::vector<Outgoing::Action> actions, const Folde
     const Uuid id = OutboxIdOf(origin_.metadata.event_id, setup_.code.category, action.name, repeats_[action.name]++);
     const bool is_call = action.kind == Outgoing::Action::Kind::kCall;
     if (!is_resumed && origin_.place.position <= (is_call ? from_.calls : from_.timers)) continue;
+    if (is_call && origin_.place.position <= calls_done_) continue;
+    if (action.kind == Outgoing::Action::Kind::kSchedule) action.due = std::max(action.due, kEarliestDue);
     has_call = has_call || is_call;
     OutboxWork& added = AddWork(batch);
     added.action = std::move(action);

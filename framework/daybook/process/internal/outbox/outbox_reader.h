@@ -73,7 +73,8 @@ class OutboxReader {
     std::vector<HoldChange> holds = {};  // in order
   };
 
-  OutboxReader(OutboxSetup& setup, runtime::Partition& log, runtime::internal::OutboxCursors from, HeldEvents held);
+  OutboxReader(OutboxSetup& setup, runtime::Partition& log, const runtime::internal::OutboxProgress& from,
+               HeldEvents held);
   ~OutboxReader();
 
   // The reader pauses while much work has not been taken.
@@ -114,6 +115,7 @@ class OutboxReader {
   OutboxSetup& setup_;
   runtime::Partition& log_;
   const runtime::internal::OutboxCursors from_;
+  const Position calls_done_;
   const std::string prefix_ = setup_.code.source + "/";
   const std::shared_ptr<const std::atomic<bool>> durable_ = std::make_shared<std::atomic<bool>>(true);
 

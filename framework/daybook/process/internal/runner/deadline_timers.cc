@@ -20,8 +20,9 @@ absl::Duration TimeLeft(std::string_view key, const Clock& clock) {
 
 }  // namespace
 
-void DeadlineTimers::Add(std::string_view key) {
-  if (ends_.size() >= daybook::internal::FitCache(kTimersMax)) return;
+void DeadlineTimers::Add(const TodoRow& row) {
+  const std::string& key = row.key;
+  if (row.value == kAbsoluteDeadline || ends_.size() >= daybook::internal::FitCache(kTimersMax)) return;
   const absl::Duration left = TimeLeft(key, clock_);
   if (left > kTimedUpTo) return;
   const auto [timer, is_new] = ends_.emplace(key, clock_.Monotonic() + left + kTimerMargin);

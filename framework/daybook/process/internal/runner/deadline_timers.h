@@ -11,19 +11,20 @@
 
 #include "absl/time/time.h"
 #include "daybook/base/clock.h"
+#include "daybook/process/internal/todo.h"
 
 namespace daybook::process::internal {
 
 // Times the short deadlines that are set in this run by the monotonic clock too, so that they are reached even if the
-// wall clock is set back. Longer ones, and those that do not fit, follow the wall clock alone.
+// wall clock is set back. Longer ones, absolute ones, and those that do not fit, follow the wall clock alone.
 //
 // Thread safety: one thread. The clock outlives it.
 class DeadlineTimers {
  public:
   explicit DeadlineTimers(const Clock& clock) : clock_(clock) {}
 
-  // Keys of rows, as the projection tells them.
-  void Add(std::string_view key);
+  // Rows, as the projection tells them.
+  void Add(const TodoRow& row);
   void Remove(std::string_view key);
 
   // A deadline whose duration has passed, although the wall clock has not reached it.

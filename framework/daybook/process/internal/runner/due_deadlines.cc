@@ -20,8 +20,8 @@ constexpr std::size_t kDeadlinesMax = 20'000;
 
 }  // namespace
 
-void DueDeadlines::Add(std::string_view key) {
-  if (key < known_to_ || key < next_to_) rows_.emplace(key);
+void DueDeadlines::Add(const TodoRow& row) {
+  if (row.key < known_to_ || row.key < next_to_) rows_.insert_or_assign(row.key, row.value);
 }
 
 void DueDeadlines::Remove(std::string_view key) {
@@ -50,16 +50,18 @@ void DueDeadlines::Refill(const projection::ReadModel& list, Timestamp now, cons
       rows_.erase(rows_.lower_bound(next_to_), rows_.end());
       break;
     }
-    rows_.emplace(unread->key());
+    rows_.emplace(unread->key(), unread->value());
   }
   known_to_ = std::exchange(next_to_, "");
 }
 
 bool DueDeadlines::IsWaiting(const LogPlaces& stored) const { return !next_to_.empty() && !IsPast(stored, told_); }
 
-std::optional<std::string> DueDeadlines::TakeDue(Timestamp now) {
-  if (rows_.empty() || *rows_.begin() >= std::min(known_to_, DeadlinesFrom(now.micros() + 1))) return std::nullopt;
-  return std::move(rows_.extract(rows_.begin()).value());
+std::optional<TodoRow> DueDeadlines::TakeDue(Timestamp now) {
+  if (rows_.empty() || rows_.begin()->first >= std::min(known_to_, DeadlinesFrom(now.micros() + 1)))
+    return std::nullopt;
+  auto due = rows_.extract(rows_.begin());
+  return TodoRow{std::move(due.key()), std::move(due.mapped())};
 }
 
 }  // namespace daybook::process::internal

@@ -1,14 +1,16 @@
 #ifndef DAYBOOK_PROCESS_INTERNAL_RUNNER_DUE_DEADLINES_H_
 #define DAYBOOK_PROCESS_INTERNAL_RUNNER_DUE_DEADLINES_H_
 
+#include <functional>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "daybook/core/internal/log_place.h"
 #include "daybook/core/timestamp.h"
+#include "daybook/process/internal/todo.h"
 #include "daybook/projection/read_model.h"
 
 namespace daybook::process::internal {
@@ -22,8 +24,8 @@ class DueDeadlines {
   // The read model has all deadlines once it shows the logs up to `told`.
   explicit DueDeadlines(LogPlaces told) : told_(std::move(told)) {}
 
-  // Keys of rows, as the projection tells them.
-  void Add(std::string_view key);
+  // Rows, as the projection tells them.
+  void Add(const TodoRow& row);
   void Remove(std::string_view key);
 
   // Reads what comes next. The rows were told up to `told`, and `list` shows at least those up to `stored`.
@@ -33,10 +35,10 @@ class DueDeadlines {
   bool IsWaiting(const LogPlaces& stored) const;
 
   // The first one, if its time has come.
-  std::optional<std::string> TakeDue(Timestamp now);
+  std::optional<TodoRow> TakeDue(Timestamp now);
 
  private:
-  std::set<std::string, std::less<>> rows_;  // all whose keys are before known_to_, and more
+  std::map<std::string, std::string, std::less<>> rows_;  // all whose keys are before known_to_, and more
   std::string known_to_;
   std::string next_to_;  // what is told before this key is kept
   LogPlaces told_;       // since then

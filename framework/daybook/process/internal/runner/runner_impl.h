@@ -2,6 +2,7 @@
 #define DAYBOOK_PROCESS_INTERNAL_RUNNER_RUNNER_IMPL_H_
 
 #include <array>
+#include <functional>
 #include <list>
 #include <map>
 #include <optional>
@@ -123,6 +124,9 @@ struct ProcessRunner::Impl {
   Impl(runtime::Partition& p, const bus::CommandRouter& r, projection::ProjectionRunner& m, ProcessRunnerOptions o)
       : partition(p), router(r), models(m), options(o), own(p), clock_watch(*o.clock) {}
 
+  // Runs a check of the start on each log.
+  absl::Status CheckLogs(const std::function<absl::Status(runtime::Partition&)>& check);
+
   // These are the thread's.
   void Run(const std::stop_token& stop) ABSL_LOCKS_EXCLUDED(mu);
   absl::Duration Pause() const;
@@ -137,7 +141,7 @@ struct ProcessRunner::Impl {
   static bool CheckRoom(Kind& kind, const internal::Backlog& backlog, std::string_view queue);
   void Offer(Kind& kind, Side side, std::string name, TodoRow row);
   void Retry(Kind& kind);
-  // Behind the deadlines that wait, and before everything else.
+  // Behind the deadlines that may overtake inputs, and before everything else.
   void QueueFirst(Turn& turn, TodoRow row);
   void TakeNext(Turn& turn);
   // Does the turn's row, if it is still there.
@@ -179,7 +183,7 @@ struct ProcessRunner::Impl {
   void ForgetKept(Kind& kind) ABSL_LOCKS_EXCLUDED(mu);
 
   // In runner_outboxes.cc. The last four are the thread's.
-  absl::Status AttachOutbox(Kind& kind, const internal::OutboxCode& code);
+  absl::Status AttachOutbox(Kind& kind, const internal::OutboxCode& code, From from);
   void WarnOfMissingOutboxes() const;
   void AdvanceLanes(Kind& kind);
   // Returns the time up to which deadlines may fire. It is now, unless an outbox is behind its log.
@@ -208,6 +212,7 @@ struct ProcessRunner::Impl {
   const bus::CommandRouter& router;
   projection::ProjectionRunner& models;
   const ProcessRunnerOptions options;
+  const Timestamp started_at = options.clock->Now();
   internal::OwnProcesses own;
   internal::ClockWatch clock_watch;
   const std::shared_ptr<daybook::internal::Waker> waker = std::make_shared<daybook::internal::Waker>();

@@ -23,22 +23,45 @@ namespace {
 
 using runtime::internal::OutboxCursors;
 
-// Stores where a new outbox starts, before the partition executes any other command.
-absl::Status DeclareOutbox(const std::string& category, runtime::Partition& log) {
-  absl::Status status = OutboxCursors::Read(log.store(), category).status();
-  if (!absl::IsNotFound(status)) return status;
-  const Position end = log.store().DurableWatermark();
-  if (end != Position()) {
-    Log(LogLevel::kInfo, "an outbox starts at the end of the log, and ignores earlier events",
-        {{"outbox", category}, {"position", static_cast<std::int64_t>(end.value())}});
-  }
+// The input that exists if an outbox has started with From::kBeginning. Its prefix lets it survive an import.
+std::string BeginningNoteOf(const std::string& category) { return "daybook.processes.beginning/" + category; }
+
+absl::Status StoreInputAndWait(runtime::Partition& log, store::InputPosition input) {
+  absl::Status status;
   absl::Notification answered;
-  bus::internal::StoreInputLater(log, OutboxCursors{end, end}.ToInput(category), [&](const auto& stored) {
+  bus::internal::StoreInputLater(log, std::move(input), [&](const auto& stored) {
     status = stored.status();
     answered.Notify();
   });
   answered.WaitForNotification();
   return status;
+}
+
+absl::Status CheckSkippedNoTimers(const std::string& category, runtime::Partition& log) {
+  const absl::Status has_run = OutboxCursors::Read(log.store(), category).status();
+  if (!has_run.ok()) return absl::IsNotFound(has_run) ? absl::OkStatus() : has_run;
+  DAYBOOK_ASSIGN_OR_RETURN(const auto note, log.store().FindInputPosition(BeginningNoteOf(category)));
+  if (note) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("the outbox ", category,
+                   " has run without From::kBeginning, so it cannot cover earlier events now. Remove the argument, "
+                   "and add an outbox with a new kCategory for the new timers"));
+}
+
+// Stores where a new outbox starts, before the partition executes any other command.
+absl::Status DeclareOutbox(const std::string& category, From from, runtime::Partition& log) {
+  absl::Status status = OutboxCursors::Read(log.store(), category).status();
+  if (!absl::IsNotFound(status)) return status;
+  const Position end = log.store().DurableWatermark();
+  if (end != Position()) {
+    Log(LogLevel::kInfo,
+        from == From::kNow ? "an outbox starts at the end of the log, and ignores earlier events"
+                           : "an outbox sets the timers of earlier events, but makes no calls for them",
+        {{"outbox", category}, {"position", static_cast<std::int64_t>(end.value())}});
+  }
+  if (from == From::kNow) return StoreInputAndWait(log, OutboxCursors{end, end}.ToInput(category));
+  DAYBOOK_RETURN_IF_ERROR(StoreInputAndWait(log, {BeginningNoteOf(category), "1"}));
+  return StoreInputAndWait(log, OutboxCursors{end, Position()}.ToInput(category));
 }
 
 absl::Status OpenLane(internal::OutboxSetup& setup, runtime::Partition& log,
@@ -51,7 +74,10 @@ absl::Status OpenLane(internal::OutboxSetup& setup, runtime::Partition& log,
 
 }  // namespace
 
-absl::Status ProcessRunner::AddOutbox(const internal::OutboxCode& code) {
+absl::Status ProcessRunner::AddOutbox(const internal::OutboxCode& code, From from) {
+  if (from == From::kBeginning) {
+    DAYBOOK_RETURN_IF_ERROR(impl_->CheckLogs(std::bind_front(CheckSkippedNoTimers, code.category)));
+  }
   const Take take = [&router = impl_->router, category = code.category](const std::string& key, Input input,
                                                                         runtime::CommandOptions options,
                                                                         runtime::OutcomeHandler done) {
@@ -67,12 +93,12 @@ absl::Status ProcessRunner::AddOutbox(const internal::OutboxCode& code) {
   };
   DAYBOOK_RETURN_IF_ERROR(AddKind(code.category, std::string(kTodoListPrefix) + code.category, Calls::kTaken,
                                   {.has_local_inputs = true}, take));
-  DAYBOOK_RETURN_IF_ERROR(impl_->AttachOutbox(*impl_->kinds.back(), code));
+  DAYBOOK_RETURN_IF_ERROR(impl_->AttachOutbox(*impl_->kinds.back(), code, from));
   if (upcasters_.contains(code.source)) impl_->kinds.back()->outbox->upcasters = upcasters_.at(code.source);
   return absl::OkStatus();
 }
 
-absl::Status ProcessRunner::Impl::AttachOutbox(Kind& kind, const internal::OutboxCode& code) {
+absl::Status ProcessRunner::Impl::AttachOutbox(Kind& kind, const internal::OutboxCode& code, From from) {
   const runtime::internal::AggregateOps* const source = kind.ops->registry->Find(code.source);
   if (source == nullptr || source->type_tag() != code.source_tag) {
     return absl::InvalidArgumentError(absl::StrCat("App::Outbox: ", code.category, " follows the aggregate ",
@@ -88,7 +114,7 @@ absl::Status ProcessRunner::Impl::AttachOutbox(Kind& kind, const internal::Outbo
                                               kind.report, *kind.progress, kind.held, kind.copies, waker,
                                               std::bind_front(&Impl::IsWithheld, this), hold});
   kind.lanes.resize(own.logs().size());
-  return partition.AtEachTerm(std::bind_front(DeclareOutbox, code.category));
+  return partition.AtEachTerm(std::bind_front(DeclareOutbox, code.category, from));
 }
 
 void ProcessRunner::Impl::WarnOfMissingOutboxes() const {
@@ -96,7 +122,8 @@ void ProcessRunner::Impl::WarnOfMissingOutboxes() const {
   const absl::StatusOr<std::vector<std::string>> noted = runtime::NotedProcesses(log);
   if (!noted.ok()) return;  // this instance does not store the partition
   for (const std::string& category : *noted) {
-    if (Find(category) != nullptr || !OutboxCursors::Read(log, category).ok()) continue;
+    // App::OpenAggregates has the program's outboxes as aggregates, although it does not run them.
+    if (router.HasCategory(category) || !OutboxCursors::Read(log, category).ok()) continue;
     Log(LogLevel::kWarning,
         "an outbox that has run on this log is not in the program, so its calls and timers wait until it is added "
         "again",

@@ -12,6 +12,8 @@ namespace daybook::process::internal {
 
 namespace {
 
+constexpr std::size_t kTimeoutsMax = 200'000;
+
 Position In(PartitionId partition, const LogPlaces& places) {
   const auto found =
       std::find_if(places.begin(), places.end(), [&](const LogPlace& one) { return one.partition == partition; });
@@ -108,6 +110,7 @@ void WorkQueue::Begin(const LogPlaces& told) {
   calls_.clear();
   cancelled_.clear();
   timeouts_.clear();
+  has_dropped_timeouts_ = false;
   unread_ = told;
   deadlines_.emplace(told);
   for (std::size_t log = 0; log < own_.logs().size(); ++log) {
@@ -125,7 +128,7 @@ void WorkQueue::Add(ListNews::Batch batch) {
   RaiseTo(batch.shown, shown_);
   if (!own_version_) {  // all of it will be read, but reading starts no timers
     for (const TodoRow& row : batch.added) {
-      if (own_.has_any() && row.key.starts_with(kDeadlines)) timers_.Add(row.key);
+      if (own_.has_any() && row.key.starts_with(kDeadlines)) timers_.Add(row);
     }
     for (const std::string& key : batch.removed) timers_.Remove(key);
     return;
@@ -144,8 +147,8 @@ void WorkQueue::Add(ListNews::Batch batch) {
     } else if (row.key.starts_with(kCalls)) {
       AddCall(std::move(row), batch.shown);
     } else {
-      deadlines_->Add(row.key);
-      timers_.Add(row.key);
+      deadlines_->Add(row);
+      timers_.Add(row);
     }
   }
   for (const std::string& key : batch.removed) Remove(key);
@@ -251,19 +254,26 @@ absl::StatusOr<WorkQueue::Reading> WorkQueue::Read(TodoRow& row) const {
 }
 
 std::optional<TodoRow> WorkQueue::NextDeadline(Timestamp now) {
+  if (timeouts_.empty() && std::exchange(has_dropped_timeouts_, false)) deadlines_.emplace(shown_);
   deadlines_->Refill(list_, now, shown_, stored_);
   while (true) {
-    std::optional<std::string> key = deadlines_->TakeDue(now);
-    if (!key) key = timers_.TakeElapsed();
-    if (!key) break;
-    if (!own_.Has(category_, ReadDeadlineKey(*key).process_key)) continue;
-    if (!key->ends_with(kSagaTimeout)) return TodoRow{*std::move(key), ""};
-    if (HoldsBack(ReadDeadlineKey(*key).process_key)) continue;
-    timeouts_.emplace_back(*std::move(key), EndsOf(own_.logs()));
+    std::optional<TodoRow> due = deadlines_->TakeDue(now);
+    if (!due) due = timers_.TakeElapsed().transform([](std::string key) { return TodoRow{std::move(key), ""}; });
+    if (!due) break;
+    const std::string process_key = ReadDeadlineKey(due->key).process_key;
+    if (!own_.Has(category_, process_key)) continue;
+    if (!due->key.ends_with(kSagaTimeout) && !FollowsEvents(due->value)) return due;
+    if (HoldsBack(process_key)) continue;
+    if (timeouts_.size() < kTimeoutsMax) {
+      timeouts_.emplace_back(*std::move(due), EndsOf(own_.logs()));
+    } else {
+      has_dropped_timeouts_ = true;
+    }
   }
-  while (!timeouts_.empty() && HoldsBack(ReadDeadlineKey(timeouts_.front().first).process_key)) timeouts_.pop_front();
+  while (!timeouts_.empty() && HoldsBack(ReadDeadlineKey(timeouts_.front().first.key).process_key))
+    timeouts_.pop_front();
   if (timeouts_.empty() || !HasGivenInputsUpTo(timeouts_.front().second)) return std::nullopt;
-  TodoRow row = {std::move(timeouts_.front().first), ""};
+  TodoRow row = std::move(timeouts_.front().first);
   timeouts_.pop_front();
   return row;
 }

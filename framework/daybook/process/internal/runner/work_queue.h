@@ -36,8 +36,8 @@ namespace daybook::process::internal {
 //   while (std::optional<TodoRow> event = work.NextInput()) …
 //
 // Thread safety: one thread.
-// Invariant: an instance that can have an input in a missing partition gets no input and no step timeout. These stay
-// in the list, which is read again when a partition returns.
+// Invariant: an instance that can have an input in a missing partition gets no input, and no deadline that follows
+// events. These stay in the list, which is read again when a partition returns.
 class WorkQueue {
  public:
   // `news` follows the list. `own` and `clock` outlive it.
@@ -57,7 +57,7 @@ class WorkQueue {
   std::optional<TodoRow> NextInput();
   std::optional<TodoRow> NextCommand();
   // The row of a deadline that has passed. A saga step's timeout follows the events that were stored before it was
-  // noticed, because the step may be waiting for one of them.
+  // noticed, because the step may be waiting for one of them. So does a deadline for which FollowsEvents is true.
   std::optional<TodoRow> NextDeadline(Timestamp now);
   // Whom processes call.
   std::vector<std::string> Callees() const;
@@ -125,7 +125,8 @@ class WorkQueue {
   std::optional<LogPlaces> unread_;  // names that were told up to there may be missing in `calls_`
   std::optional<DueDeadlines> deadlines_;
   DeadlineTimers timers_;
-  std::deque<std::pair<std::string, LogPlaces>> timeouts_;  // rows that are due, each with the logs' ends at that time
+  std::deque<std::pair<TodoRow, LogPlaces>> timeouts_;  // due rows that follow events, with the logs' ends at that time
+  bool has_dropped_timeouts_ = false;                   // they did not fit, so the deadlines are read again
   std::vector<std::string> cancelled_;
   std::size_t turn_ = 0;  // which partition is asked first
 

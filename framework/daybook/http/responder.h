@@ -50,6 +50,10 @@ class Responder {
   // Whether the request is part of a batch whose response has reached 4 MiB. A body above 4 KiB is then omitted.
   bool NeedsShortBody() const;
 
+  // For a response that may take long. After WatchClient, the server notices if the client closes its connection.
+  void WatchClient();
+  bool IsClientGone() const;
+
  private:
   std::shared_ptr<internal::Exchange> exchange_;
 };

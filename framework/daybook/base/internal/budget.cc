@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "daybook/base/reason.h"
+#include "daybook/base/status.h"
+
 namespace daybook::internal {
 namespace {
 
@@ -129,6 +132,15 @@ void Budget::DivideFiles() {
   peer_files_.set_limit(sixteenths(2));
   admin_files_.set_limit(sixteenths(1));
   http_subscriptions_.set_limit(std::min(http_files_.limit(), kHttpConnectionsMax) * 3 / 4);
+}
+
+absl::Status TakeWaitingConnection(Lease& connection) {
+  Budget& budget = Budget::OfProcess();
+  const bool is_under_pressure = budget.request_bytes().IsUnderPressure() || budget.unread_bytes().IsUnderPressure();
+  if (!is_under_pressure && connection.Take(1)) return absl::OkStatus();
+  const absl::Status refusal = absl::UnavailableError(
+      "The service is too busy for another subscription or live read. Try again later, or on another instance.");
+  return WithRetryAfter(WithReason(refusal, "OVERLOADED"), absl::Seconds(5));
 }
 
 }  // namespace daybook::internal

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/process_limits.h"
 
@@ -93,7 +94,7 @@ class Budget {
   Allowance& peer_files() { return peer_files_; }
   Allowance& admin_files() { return admin_files_; }
   Allowance& outgoing_files() { return outgoing_files_; }
-  // Counts the HTTP connections that subscriptions hold.
+  // Counts the HTTP connections that subscriptions and live reads hold.
   Allowance& http_subscriptions() { return http_subscriptions_; }
 
   // Callers share these two over HTTP and gRPC.
@@ -130,6 +131,10 @@ class Budget {
   std::size_t store_files_ ABSL_GUARDED_BY(mu_) = 0;
   std::size_t memtable_bytes_ ABSL_GUARDED_BY(mu_) = 0;
 };
+
+// Takes one of http_subscriptions(). Such a connection is never idle, so it must leave connections and memory to other
+// callers. Fails with OVERLOADED.
+absl::Status TakeWaitingConnection(Lease& connection);
 
 // Every cache or buffer that fills under load takes its size from here.
 inline std::size_t FitCache(std::size_t default_size) { return Budget::OfProcess().FitCache(default_size); }

@@ -65,9 +65,10 @@ class CallTicket {
   // Counts a response until ResponseWasRead, the next response, or the end of the call.
   absl::Status HoldResponse(std::size_t bytes);
   void ResponseWasRead() { StopWaiting(); }
+  // Counts the call as a stream. Admit does so for real streams. Call it at most once.
+  absl::Status CheckStream();
 
  private:
-  absl::Status CheckStream();
   absl::Status TakeForCall(std::size_t bytes);
   void CountRefusal();
   void WaitForClient();

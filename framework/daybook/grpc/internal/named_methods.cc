@@ -4,8 +4,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/grpc/internal/byte_service.h"
+#include "daybook/grpc/internal/queued_call.h"
 
 namespace daybook::rpc {
+
+absl::Status BytesCall::BeginLongWait() { return internal::QueuedCall::BeginLongWait(call_); }
 
 void BytesCall::Respond(std::string_view response) {
   const ::grpc::Slice slice(response.data(), response.size());

@@ -26,6 +26,9 @@ class BytesCall {
   UnaryCall& call() { return call_; }
   const UnaryCall& call() const { return call_; }
 
+  // Subjects a call that will wait for long to the limits of streams. Call it at most once. Fails with OVERLOADED.
+  absl::Status BeginLongWait();
+
   // Completes the call with a serialized response.
   void Respond(std::string_view response);
   // Completes the call with an error or a domain rejection.

@@ -63,6 +63,11 @@ class QueuedCall final : public ByteStream {
   // A unary call that is OK also sends its response.
   void Finish(const ::grpc::Status& status) override;
 
+  // Implements BytesCall::BeginLongWait.
+  static absl::Status BeginLongWait(UnaryCall& call) {
+    return call.queued_ == nullptr ? absl::OkStatus() : call.queued_->ticket_.CheckStream();
+  }
+
  private:
   class Step final : public CallQueue::Event {
    public:

@@ -201,10 +201,10 @@ void Connection::OnRead(const boost::system::error_code& error, std::size_t size
   if (state_ == State::kGoodbye) return;
   if (state_ == State::kLingering && (!error || channel_.is_secured())) return Read();
   if (error) return Close();
-  if (stream_ != nullptr) return Read();  // no further request is served
-  if (state_ == State::kWriting) return;  // a rejection; the rest is read when it is written
+  if (stream_ != nullptr) return Read();                 // no further request is served
+  if (state_ == State::kWriting && input_left_) return;  // a rejection; the rest is read when it is written
   buffer_.commit(size);
-  Process();
+  if (state_ != State::kHandling && state_ != State::kWriting) Process();  // a pipelined request waits for its turn
 }
 
 void Connection::Process() {
@@ -408,6 +408,14 @@ void Connection::PostAnswer(Exchange* exchange, DeferredResponse response) {
   if (self == nullptr) return;
   asio::post(shard_.context(), [self, kept = exchange->shared_from_this(), response = std::move(response)]() mutable {
     if (self->exchange_ == kept) self->OnAnswer(kept.get(), BuildResponse(response));
+  });
+}
+
+void Connection::PostWatch() {
+  const auto self = weak_from_this().lock();
+  if (self == nullptr) return;
+  asio::post(shard_.context(), [self] {
+    if (self->state_ == State::kHandling && self->buffer_.size() == 0) self->Read();
   });
 }
 

@@ -24,7 +24,7 @@
 namespace daybook::http::internal {
 
 // One client's connection: reads a request, has it answered, writes, and reads the next. Lives on its shard's thread;
-// only PostAnswer, PostPart and OnOwnThread are for others.
+// only the Post methods and OnOwnThread are for others.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(Shard& shard, Socket socket);
@@ -52,6 +52,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void PostAnswer(Exchange* exchange, DeferredResponse response);
   // Queues a part of a streamed body, from any thread. An empty part ends the body.
   void PostPart(std::string part);
+  // Reads while a request is being handled, so that the connection closes if the client leaves. From any thread.
+  void PostWatch();
 
   // The shard's bookkeeping.
   ConnectionList::iterator place;

@@ -187,6 +187,11 @@ void Exchange::OpenStream(std::function<void()> on_change) {
   on_stream_change_ = std::move(on_change);
 }
 
+void Exchange::WatchClient() {
+  const absl::MutexLock lock(&mu_);
+  if (connection_ != nullptr) connection_->PostWatch();
+}
+
 void Exchange::SendPart(std::string part) {
   const absl::MutexLock lock(&mu_);
   ++unwritten_parts_;
@@ -302,6 +307,10 @@ void Responder::SendDeferred(DeferredResponse response) {
 }
 
 bool Responder::NeedsShortBody() const { return exchange_->IsOuterResponseFull(); }
+
+void Responder::WatchClient() { exchange_->WatchClient(); }
+
+bool Responder::IsClientGone() const { return exchange_->stream_state() == ResponseStream::State::kClosed; }
 
 void Responder::Send(Problem problem) {
   DAYBOOK_CHECK(exchange_ != nullptr, "a request gets one response");

@@ -133,6 +133,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   void Answer(Response response) ABSL_LOCKS_EXCLUDED(mu_);
   void AnswerDeferred(DeferredResponse response) ABSL_LOCKS_EXCLUDED(mu_);
 
+  void WatchClient() ABSL_LOCKS_EXCLUDED(mu_);
+
   // The two sides of a ResponseStream. The head counts as the first part.
   void OpenStream(std::function<void()> on_change) ABSL_LOCKS_EXCLUDED(mu_);
   void SendPart(std::string part) ABSL_LOCKS_EXCLUDED(mu_);

@@ -187,16 +187,6 @@ http::Response RefuseSubscriber(const absl::Status& why, const http::Request& re
   return {http::StatusCode::kOk, kEventStream, StreamPreamble(request, retry) + ErrorEvent(why, request)};
 }
 
-// A subscriber's connection is never idle, so subscribers must leave connections and memory to other callers.
-absl::Status TakeConnection(daybook::internal::Lease& connection) {
-  daybook::internal::Budget& budget = daybook::internal::Budget::OfProcess();
-  const bool is_under_pressure = budget.request_bytes().IsUnderPressure() || budget.unread_bytes().IsUnderPressure();
-  if (!is_under_pressure && connection.Take(1)) return absl::OkStatus();
-  const absl::Status refusal = absl::UnavailableError(
-      "The service is too busy for another subscription. Try again later, or on another instance.");
-  return WithRetryAfter(WithReason(refusal, "OVERLOADED"), absl::Seconds(5));
-}
-
 // Reads a subscriber's pages as JSON or as server-sent events.
 class PageFormatter {
  public:
@@ -356,7 +346,7 @@ void ServePoll(const Entrance& entrance, const app::Caller& caller, http::Reques
   } else {
     call = std::make_shared<PollCall>(*std::move(reader), *poll, std::move(request), std::move(responder));
   }
-  absl::Status added = TakeConnection(call->connection());
+  absl::Status added = daybook::internal::TakeWaitingConnection(call->connection());
   if (added.ok()) added = scheduler.Add(call);
   if (!added.ok()) call->Run(added);
 }

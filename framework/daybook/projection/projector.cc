@@ -144,6 +144,8 @@ absl::Status ProjectionRunner::Follow(std::string_view name, std::shared_ptr<Row
   return absl::OkStatus();
 }
 
+internal::ChangeSignal& ProjectionRunner::Changes() const { return impl_->board.changes(); }
+
 void ProjectionRunner::Index(std::string_view name, const internal::RowIndex& index) {
   internal::Worker* const worker = Find(name);
   DAYBOOK_CHECK(worker != nullptr && !impl_->started, "a projection is indexed between Add and Start");

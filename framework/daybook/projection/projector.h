@@ -32,6 +32,7 @@
 namespace daybook::projection {
 
 namespace internal {
+class ChangeSignal;
 class ExternalModel;
 class Rebuilds;
 class RunnerAccess;
@@ -252,6 +253,7 @@ class ProjectionRunner {
   struct Impl;
 
   void Index(std::string_view name, const internal::RowIndex& index);
+  internal::ChangeSignal& Changes() const;
   absl::Status AddExternal(std::shared_ptr<internal::ExternalModel> model);
   internal::ExternalModel* External(std::string_view name) const;
 

@@ -119,6 +119,7 @@ THIRD_PARTY = [
     (r"^(?:mongoc|bson)/", "libmongoc", ["examples/mongo_outbox/"]),
     (r"^libpq-fe\.h$", "libpq",
      ["framework/daybook/postgres/internal/connection.cc", "examples/consolidation/postgres.cc", "bench/floors/"]),
+    (r"^boost/multiprecision/", "Boost.Multiprecision", ["framework/daybook/projection/internal/exact_sums.cc"]),
     (r"^boost/url(?:/|\.hpp)", "Boost.URL", ["framework/daybook/http/query.cc"]),
     (r"^boost/json(?:/|\.hpp)|^boost/system/", "Boost.JSON",
      ["framework/daybook/base/log.cc", "framework/daybook/base/internal/json_parser.",

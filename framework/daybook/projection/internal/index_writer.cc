@@ -65,6 +65,42 @@ void StageEntries(store::TableId table, std::string_view key, const IndexedRow& 
   }
 }
 
+// Stages what the changes of rows mean for an index.
+struct IndexChanges {
+  // A null row is absent.
+  void Change(std::string_view key, const std::string* before, const std::string* after) {
+    const bool is_same = before != nullptr && after != nullptr && index.have_same_entries(*before, *after);
+    const IndexEntries old_entries = EntriesOf(key, before);
+    const IndexEntries new_entries = is_same ? IndexEntries() : EntriesOf(key, after);
+    StageEntries(table, key, before == nullptr ? IndexedRow() : IndexedRow(old_entries, *before),
+                 after == nullptr ? IndexedRow() : IndexedRow(is_same ? old_entries : new_entries, *after), batch);
+    if (is_same) return;
+    if (!daybook::internal::SeededBug("totals_stay")) {
+      for (const TotalShare& share : SharesOf(before)) totals.Subtract(share);
+    }
+    for (const TotalShare& share : SharesOf(after)) totals.Add(share);
+  }
+
+  IndexEntries EntriesOf(std::string_view key, const std::string* row) const {
+    return Noted(row == nullptr ? IndexEntries() : SortedEntriesOf(index, key, *row));
+  }
+  std::vector<TotalShare> SharesOf(const std::string* row) const {
+    return Noted(row == nullptr || !index.shares_of ? std::vector<TotalShare>() : index.shares_of(*row));
+  }
+  template <class Entry>
+  std::vector<Entry> Noted(std::vector<Entry> entries) const {
+    if (subjects == nullptr) return entries;
+    for (const Entry& entry : entries) subjects->push_back(SubjectOfTerm(entry.term));
+    return entries;
+  }
+
+  const RowIndex& index;
+  store::TableId table;
+  store::WriteBatch& batch;
+  std::vector<Subject>* subjects;
+  TotalChanges totals = {};
+};
+
 }  // namespace
 
 std::string IndexWriter::MarkOf(std::string_view progress) const {
@@ -86,6 +122,23 @@ absl::Status IndexWriter::ForEach(std::string_view begin, std::string_view end, 
     DAYBOOK_RETURN_IF_ERROR(models_.Write(batch, store::Durability::kUnsynced));
     batch.Clear();
   }
+}
+
+absl::Status IndexWriter::AddAllTotals(absl::FunctionRef<bool()> is_cancelled) {
+  const auto rows = ReadModel(models_, table_).Scan("\1", "");
+  TotalChanges totals;
+  for (bool more = true; more;) {
+    for (std::size_t bytes = 0; bytes + totals.bytes() < kIndexBatchBytes; bytes += rows->value().size() + 1) {
+      DAYBOOK_ASSIGN_OR_RETURN(more, rows->Next());
+      if (!more) break;
+      for (const TotalShare& share : index_.shares_of(rows->value())) totals.Add(share);
+    }
+    if (is_cancelled()) return absl::CancelledError("stopped before the totals were built");
+    store::WriteBatch batch;
+    DAYBOOK_RETURN_IF_ERROR(totals.MoveTo(models_, table_, batch));
+    DAYBOOK_RETURN_IF_ERROR(models_.Write(batch, store::Durability::kUnsynced));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status IndexWriter::Prepare(std::string_view model, std::string_view progress,
@@ -112,6 +165,7 @@ absl::Status IndexWriter::Prepare(std::string_view model, std::string_view progr
       StageEntries(table_, row.key(), {}, {SortedEntriesOf(index_, row.key(), row.value()), row.value()}, batch);
     };
     DAYBOOK_RETURN_IF_ERROR(ForEach("\1", "", is_cancelled, add));
+    if (index_.shares_of) DAYBOOK_RETURN_IF_ERROR(AddAllTotals(is_cancelled));
     marking.Put(table_, kIndexMarkKey, MarkOf(progress));
   } else {
     marking.Delete(table_, kIndexMarkKey);
@@ -119,23 +173,23 @@ absl::Status IndexWriter::Prepare(std::string_view model, std::string_view progr
   return models_.Write(marking, store::Durability::kUnsynced);
 }
 
-absl::Status IndexWriter::Stage(const StagedWriter& rows, std::string_view progress, store::WriteBatch& batch) const {
-  if (index_.definition.empty()) return absl::OkStatus();
-  batch.Put(table_, kIndexMarkKey, MarkOf(progress));
-  return rows.ForEachChange([&](std::string_view key, const std::optional<std::string>& row) -> absl::Status {
+absl::Status IndexWriter::Stage(const StagedWriter& rows, std::string_view progress, store::WriteBatch& batch,
+                                std::vector<Subject>* subjects) const {
+  const bool has_index = !index_.definition.empty();
+  if (!has_index && subjects == nullptr) return absl::OkStatus();
+  if (has_index) batch.Put(table_, kIndexMarkKey, MarkOf(progress));
+  IndexChanges changes = {index_, table_, batch, subjects};
+  const auto stage = [&](std::string_view key, const std::optional<std::string>& row) -> absl::Status {
     if (key.starts_with('\0')) return absl::OkStatus();
+    if (subjects != nullptr) AddSubjectsOfKey(key, *subjects);
+    if (!has_index) return absl::OkStatus();
     std::string stored;
     DAYBOOK_ASSIGN_OR_RETURN(const bool existed, AppendWhole(models_, table_, key, stored));
-    const IndexEntries before = existed ? SortedEntriesOf(index_, key, stored) : IndexEntries();
-    if (!row) {
-      StageEntries(table_, key, {before, stored}, {}, batch);
-    } else if (existed && index_.have_same_entries(stored, *row)) {
-      StageEntries(table_, key, {before, stored}, {before, *row}, batch);
-    } else {
-      StageEntries(table_, key, {before, stored}, {SortedEntriesOf(index_, key, *row), *row}, batch);
-    }
+    changes.Change(key, existed ? &stored : nullptr, row ? &*row : nullptr);
     return absl::OkStatus();
-  });
+  };
+  DAYBOOK_RETURN_IF_ERROR(rows.ForEachChange(stage));
+  return changes.totals.MoveTo(models_, table_, batch);
 }
 
 }  // namespace daybook::projection::internal

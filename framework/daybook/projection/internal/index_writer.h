@@ -4,9 +4,11 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "daybook/projection/internal/row_changes.h"
 #include "daybook/projection/internal/row_index.h"
 #include "daybook/projection/internal/staged_writer.h"
 #include "daybook/store/key_value.h"
@@ -32,11 +34,14 @@ class IndexWriter {
   // table has applied. kCancelled: `is_cancelled` returned true, and the next call starts again.
   absl::Status Prepare(std::string_view model, std::string_view progress, absl::FunctionRef<bool()> is_cancelled);
 
-  // Adds the index changes for the rows that `rows` is about to store. `progress` includes those rows.
-  absl::Status Stage(const StagedWriter& rows, std::string_view progress, store::WriteBatch& batch) const;
+  // Adds the index changes for the rows that `rows` is about to store. `progress` includes those rows. Unless
+  // `subjects` is null, it gets those of the changed rows.
+  absl::Status Stage(const StagedWriter& rows, std::string_view progress, store::WriteBatch& batch,
+                     std::vector<Subject>* subjects) const;
 
  private:
   std::string MarkOf(std::string_view progress) const;
+  absl::Status AddAllTotals(absl::FunctionRef<bool()> is_cancelled);
   // Calls `change` for everything in [begin, end), and writes its changes in batches of a bounded size.
   absl::Status ForEach(std::string_view begin, std::string_view end, absl::FunctionRef<bool()> is_cancelled,
                        absl::FunctionRef<void(const store::KeyValueCursor&, store::WriteBatch&)> change);

@@ -28,6 +28,7 @@
 #include "daybook/core/strong.h"
 #include "daybook/projection/internal/packed_position.h"
 #include "daybook/projection/internal/parked_events.h"
+#include "daybook/projection/internal/row_changes.h"
 
 namespace daybook::projection::internal {
 
@@ -98,6 +99,8 @@ class ProgressBoard {
   // Those of `names` that do not show the commands at `places`.
   std::vector<std::string> Pending(const std::vector<std::string>& names, const LogPlaces& places) const;
 
+  ChangeSignal& changes() { return changes_; }
+
   // Answers every waiter, and every later one, with kCancelled, and ends the thread. Idempotent.
   void Stop();
 
@@ -143,6 +146,7 @@ class ProgressBoard {
   const PartitionId first_;
   const std::size_t partitions_;
   std::atomic<bool> any_failed_ = false;
+  ChangeSignal changes_;
 
   mutable absl::Mutex mu_;
   absl::CondVar timer_changed_;

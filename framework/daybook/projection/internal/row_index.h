@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "daybook/projection/internal/row_totals.h"
 #include "daybook/projection/read_model.h"
 #include "daybook/store/key_value.h"
 
@@ -41,8 +42,10 @@ struct RowIndex {
   std::string definition;
   // Returns the entries of a row, possibly with duplicates. It depends only on its arguments.
   std::function<std::vector<IndexEntry>(std::string_view key, std::string_view row)> entries_of;
-  // Returns true only if two values of one row have the same entries. It is cheaper than `entries_of`.
+  // Returns true only if two values of one row have the same entries and shares. It is cheaper than computing them.
   std::function<bool(std::string_view row, std::string_view other)> have_same_entries;
+  // Returns what a row adds to totals. It depends only on its argument, and is empty if there are no totals.
+  std::function<std::vector<TotalShare>(std::string_view row)> shares_of = {};
 };
 
 struct WordPrefix {

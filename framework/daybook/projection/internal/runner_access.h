@@ -19,6 +19,9 @@ class RunnerAccess {
     runner.Index(name, index);
   }
 
+  // Returns what tells live reads of changed rows.
+  static ChangeSignal& Changes(const ProjectionRunner& runner) { return runner.Changes(); }
+
   // Adds a read model whose rows are in another database. Call it after the last Add, and before Start.
   // kAlreadyExists: the name was added.
   static absl::Status AddExternal(ProjectionRunner& runner, std::shared_ptr<ExternalModel> model) {

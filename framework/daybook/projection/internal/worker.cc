@@ -625,7 +625,10 @@ absl::Status Worker::TryToWriteStaged(store::Durability durability) {
   store::WriteBatch batch;
   std::string progress;
   for (const auto& log : logs_) AppendProgress(log->staged ? *log->staged : log->checkpoint, progress);
-  DAYBOOK_RETURN_IF_ERROR(row_index_.Stage(writer_, progress, batch));
+  ChangeSignal& changes = board_.changes();
+  const bool is_watched = follower_ == nullptr && changes.is_wanted();
+  std::vector<Subject> subjects;
+  DAYBOOK_RETURN_IF_ERROR(row_index_.Stage(writer_, progress, batch, is_watched ? &subjects : nullptr));
   DAYBOOK_RETURN_IF_ERROR(writer_.MoveTo(batch));
   first.staged->large = writer_.large_values();
   if (daybook::internal::SeededBug("checkpoint_apart")) [[unlikely]] {
@@ -638,6 +641,8 @@ absl::Status Worker::TryToWriteStaged(store::Durability durability) {
   DAYBOOK_RETURN_IF_ERROR(models_.Write(batch, durability));
   writer_.Commit();
   parked_.Commit();
+  // A live read may have begun since the subjects were collected.
+  if (is_watched ? !subjects.empty() : follower_ == nullptr && changes.is_wanted()) changes.Notify(name(), subjects);
   return absl::OkStatus();
 }
 

@@ -64,7 +64,8 @@ if(DAYBOOK_BUILD_TESTS)
     PROTOS access_test/v1/accounts.proto access_test/v1/courses.proto access_test/v1/wallets.proto)
   daybook_test(access_test SOURCES tests/access_test.cc tests/event_history_test.cc tests/indexed_list_test.cc
                                    tests/list_model_test.cc tests/query_test.cc tests/sorted_list_test.cc
-                                   tests/held_saga_test.cc tests/policy_test.cc
+                                   tests/live_reads_test.cc tests/row_parts_test.cc tests/totals_test.cc
+                                   tests/held_saga_test.cc tests/policy_test.cc tests/state_at_test.cc
     DEPS daybook::subscriptions daybook::http_testing daybook::testing daybook_access_test_proto Boost::json
          gRPC::grpc++
     SLOW ListModelTest.*)
@@ -78,10 +79,11 @@ if(DAYBOOK_BUILD_TESTS)
             tests/ticks_test.cc
     DEPS daybook::app daybook::http_testing daybook::process_testing daybook::testing daybook_saga_test_proto)
   daybook_add_protos(daybook_recipes_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
-    PROTOS recipes_test/v1/recipes.proto)
+    PROTOS recipes_test/v1/recipes.proto rules_test/v1/members.proto DEPS daybook::proto)
   daybook_test(recipes_test SOURCES tests/outbox_letters_test.cc tests/outbox_test.cc tests/recipes_test.cc
-                                    tests/tag_check_test.cc
-    DEPS daybook::app daybook::http_testing daybook::testing daybook_recipes_test_proto daybook_test_proto)
+                                    tests/outbox_beginning_test.cc tests/field_rules_test.cc tests/tag_check_test.cc
+    DEPS daybook::app daybook::http_testing daybook::testing daybook_recipes_test_proto daybook_test_proto
+         Boost::json gRPC::grpc++)
   daybook_add_protos(daybook_versioning_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS daybook_test/v1/changes.proto versioning_test/v1/contacts.proto)
   daybook_test(versioning_test SOURCES tests/schema_changes_test.cc tests/versioning_test.cc

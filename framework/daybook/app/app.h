@@ -162,11 +162,12 @@ class App {
   // another client's aggregate is then rejected with CLIENT_NOT_ALLOWED. docs/guides/access.md has the rules.
   App& AcrossOwners();
 
-  // Adds an outbox (core/outbox.h), which makes external calls and schedules commands for the aggregate's events. It
-  // ignores events from before its first run. Work that succeeds within 30 seconds stores nothing. Other work moves to
-  // a built-in process manager with the category O::kCategory.
+  // Adds an outbox (core/outbox.h), which makes external calls and schedules commands for the aggregate's events. Work
+  // that succeeds within 30 seconds stores nothing. Other work moves to a built-in process manager with the category
+  // O::kCategory. It never makes calls for events from before its first run. With From::kBeginning, it sets their
+  // timers. An outbox that has run with From::kNow cannot change to that.
   template <class O, Aggregate A>
-  App& Outbox();
+  App& Outbox(process::From from = process::From::kNow);
 
   // Stores one daybook.v1.TimePassed in the stream clock/NAME for each due time, also in a cluster. Process managers
   // and read models take it from the aggregate Ticks (ticks.h). A new name starts with the service, and a known one
@@ -180,20 +181,54 @@ class App {
   // Adds a route that returns one row of P's read model. M is in P::RowMessage, and the row's key is the Key of
   // the path's variables. If M has a field `version`, that field is the ETag: set it to the event's revision.
   template <class P, class M>
-  App& View(std::string_view path);
+  App& View(std::string_view path) {
+    return AddView<P, M>(app::internal::ViewPart::Kind::kOne, path);
+  }
 
   // Adds a route that lists the rows of type M in P's read model, page by page. If the path has variables, it lists
   // only the rows whose keys start with their KeyPrefix.
   template <class P, class M>
-  App& List(std::string_view path);
+  App& List(std::string_view path) {
+    return AddView<P, M>(app::internal::ViewPart::Kind::kList, path);
+  }
 
   // Adds a route that returns an aggregate's stored events after upcasting, page by page. The path's only variable is
   // {id}. Over gRPC, the method is daybook.v1.Histories/Read.
   template <Aggregate A>
   App& History(std::string_view path) {
-    parts_.histories.push_back({std::string(path), std::string(A::kCategory), &app::internal::EventDecoderOf<A>});
-    parts_.NoteRoute(app::internal::ServiceParts::Route::kHistory);
-    return *this;
+    return AddHistory({app::internal::HistoryPart::Kind::kEvents, std::string(path), std::string(A::kCategory),
+                       &app::internal::EventDecoderOf<A>});
+  }
+
+  // Adds a route that returns an aggregate's state as it was ?at=TIME, or at ?revision=N. The path's only variable is
+  // {id}. Over gRPC, the method is daybook.v1.Histories/ReadState.
+  template <Aggregate A>
+  App& StateAt(std::string_view path) {
+    return AddHistory({app::internal::HistoryPart::Kind::kState, std::string(path), std::string(A::kCategory)});
+  }
+
+  // Adds a route that counts the rows of type M in P's read model, and sums their fields, by group:
+  //
+  //   app.Totals<Tickets>("/reports").By(Month("logged_at"), "status").Sum("hours");
+  //
+  // The totals are stored with the rows, so a request reads only the groups. It includes the rows that its caller may
+  // list. A variable of the path is a group's field or the owner field.
+  template <class P, class M = typename P::RowMessage>
+  App& Totals(std::string_view path) {
+    return AddView<P, M>(app::internal::ViewPart::Kind::kTotals, path);
+  }
+
+  // Groups the most recently declared Totals. Each argument is the name of a singular scalar field, or totals::Day,
+  // Month or Year of a Timestamp. Without this call, all rows form one group.
+  template <class... Groups>
+  App& By(const Groups&... groups) {
+    return AddGroups({totals::Group(groups)...});
+  }
+
+  // Adds the exact sums of these numeric fields to the most recently declared Totals.
+  template <class... Fields>
+  App& Sum(std::string_view field, const Fields&... more) {
+    return AddSums({field, more...});
   }
 
   // Adds a GET route that responds with the result of `handler`. The path's variables and the query parameters are the
@@ -212,6 +247,26 @@ class App {
     parts_.NoteRoute(app::internal::ServiceParts::Route::kQuery);
     return *this;
   }
+
+  // Lets the handler of the most recently declared Query read the rows of P too. No two of its read models may have the
+  // same row type. A consistency token applies to all of them.
+  template <class P>
+  App& AlsoReads() {
+    app::internal::CheckDeclaresRowMessage<P>();
+    return AddQuerySource({std::string(P::kName), codec::internal::RowTypesOf<P>()});
+  }
+
+  // Makes the most recently declared View or List respond with one message field of its rows. Access rules, filters and
+  // the ETag still use the whole row. For a repeated field, a View's last variable selects the element with that `id`:
+  //
+  //   app.View<Directory, v1::Entry>("/payees/{id}/accounts/{account_id}").Showing("accounts");
+  App& Showing(std::string_view field);
+
+  // Makes the most recently declared Command refuse a request without If-Match, as every PATCH does.
+  App& RequiresIfMatch();
+
+  // Moves the routes of operations and batches from /operations to this path, such as /v1/operations.
+  App& OperationsAt(std::string_view path);
 
   // Indexes scalar fields of the most recently declared List. Equality filters on these fields, and the restriction to
   // a caller's clients, then read only matching rows. A changed set of fields is indexed at the next start.
@@ -284,8 +339,8 @@ class App {
   // bearer tokens, or your own function. docs/guides/authentication.md shows both.
   App& Authenticate(app::Authentication authentication);
 
-  // Declares that the rows of the most recently declared View, List or Query belong to no client. All clients may read
-  // them.
+  // Declares that the rows of the most recently declared View, List, Totals or Query belong to no client. All clients
+  // may read them.
   App& Shared();
 
   // Declares that an aggregate belongs to no client. A command to it needs its route's role or, if there is none, the
@@ -338,6 +393,12 @@ class App {
   friend const app::internal::ServiceParts& app::internal::PartsOf(const App& app);
 
   absl::Status Run(const app::Settings& settings) const;
+  template <class P, class M>
+  App& AddView(app::internal::ViewPart::Kind kind, std::string_view path);
+  App& AddHistory(app::internal::HistoryPart history);
+  App& AddGroups(const std::vector<totals::Group>& groups);
+  App& AddSums(const std::vector<std::string_view>& fields);
+  App& AddQuerySource(app::internal::QueryPart::Source source);
   void AddProtection(app::internal::ProtectionPart protection);
   void AddExternalModel(app::internal::ModelPart model);
   void AddListFields(std::string_view method, std::vector<std::string> app::internal::ViewPart::* declared,
@@ -437,15 +498,16 @@ App& App::ProcessIf(std::function<std::optional<process::From>()> from) {
 }
 
 template <class O, Aggregate A>
-App& App::Outbox() {
+App& App::Outbox(process::From from) {
   using Handover = process::internal::OutboxProcess<O, A>;
   Add<Handover>();
   parts_.aggregates.back().process_inputs = &process::internal::Slots<Handover, typename A::Event, A>::New;
   Project<process::internal::OutboxList<O>, Handover>();
   parts_.models.back().process = O::kCategory;
   parts_.models.back().categories.emplace_back(A::kCategory);
-  parts_.processes.emplace_back(
-      [](process::ProcessRunner& runner) { return runner.AddOutbox(process::internal::OutboxCodeOf<O, A>()); });
+  parts_.processes.emplace_back([from](process::ProcessRunner& runner) {
+    return runner.AddOutbox(process::internal::OutboxCodeOf<O, A>(), from);
+  });
   parts_.reaches.push_back({.category = std::string(O::kCategory),
                             .followed = {std::string(A::kCategory)},
                             .outbox = app::internal::OutboxPartOf<O, A>()});
@@ -462,19 +524,9 @@ App& App::Command(http::Method method, std::string_view path) {
 }
 
 template <class P, class M>
-App& App::View(std::string_view path) {
+App& App::AddView(app::internal::ViewPart::Kind kind, std::string_view path) {
   app::internal::CheckRowMessage<P, M>();
-  parts_.views.push_back(
-      {app::internal::ViewPart::Kind::kOne, std::string(path), std::string(P::kName), &M::default_instance()});
-  parts_.NoteRoute(app::internal::ServiceParts::Route::kView);
-  return *this;
-}
-
-template <class P, class M>
-App& App::List(std::string_view path) {
-  app::internal::CheckRowMessage<P, M>();
-  parts_.views.push_back(
-      {app::internal::ViewPart::Kind::kList, std::string(path), std::string(P::kName), &M::default_instance()});
+  parts_.views.push_back({kind, std::string(path), std::string(P::kName), &M::default_instance()});
   parts_.NoteRoute(app::internal::ServiceParts::Route::kView);
   return *this;
 }

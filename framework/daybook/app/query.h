@@ -19,7 +19,7 @@
 
 namespace daybook {
 
-// The rows of a read model, as the handler of an App::Query sees them.
+// The rows of a query's read models, as the handler of an App::Query sees them. A row's type selects its read model.
 //
 //   DAYBOOK_RETURN_IF_ERROR(rows.ScanPrefix<v1::Course>(KeyPrefix(campus), [&](auto key, const v1::Course& course) {
 //     seats += course.seats();
@@ -27,12 +27,12 @@ namespace daybook {
 //   }));
 //
 // Errors: QUERY_TOO_LARGE once a request has read 100,000 rows or 64 MiB; kDataLoss if a row is damaged; kInternal
-// if M is not in the projection's RowMessage; BAD_PARAMETER if a key was joined by hand from a parameter with a /; and
+// if M is in no projection's RowMessage; BAD_PARAMETER if a key was joined by hand from a parameter with a /; and
 // CLIENT_NOT_ALLOWED if the caller is restricted, M has no owner field, and the query is not Shared.
 //
 // Thread safety: use it only during the handler's call, on that thread.
 // Invariants:
-//   1. All reads of one request see the same snapshot.
+//   1. All reads of one read model see the same snapshot.
 //   2. Rows of clients that the caller may not read are absent. So are the rows that its views and lists would hide,
 //      unless the query is Unprotected.
 //   3. Rows of other types than M are absent.
@@ -76,5 +76,25 @@ template <class Response>
 using QueryReply = absl::AnyInvocable<void(absl::StatusOr<Response>)>;
 
 }  // namespace daybook
+
+namespace daybook::totals {
+
+// A field that App::By groups rows by. A Timestamp is grouped by its period in UTC:
+//
+//   app.Totals<Tickets>("/reports").By(Month("logged_at"), "status").Sum("hours");
+//
+// Thread safety: a value type.
+struct Group {
+  enum class Period : unsigned char { kNone, kDay, kMonth, kYear };
+
+  std::string field;
+  Period period = Period::kNone;
+};
+
+inline Group Day(std::string field) { return {std::move(field), Group::Period::kDay}; }
+inline Group Month(std::string field) { return {std::move(field), Group::Period::kMonth}; }
+inline Group Year(std::string field) { return {std::move(field), Group::Period::kYear}; }
+
+}  // namespace daybook::totals
 
 #endif  // DAYBOOK_APP_QUERY_H_

@@ -34,7 +34,7 @@ if(DAYBOOK_BUILD_TESTS)
   daybook_add_protos(daybook_erasure_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
     PROTOS daybook_test/v1/patient.proto DEPS daybook::proto)
   daybook_test(erasure_test SOURCES tests/embedded_sweep_test.cc tests/restore_test.cc tests/sweep_test.cc
-    tests/outbox_sweep_test.cc tests/rule_test.cc tests/row_sample_test.cc
+    tests/outbox_sweep_test.cc tests/rule_test.cc tests/row_sample_test.cc tests/erased_state_test.cc
     DEPS daybook::erasure daybook::http_testing daybook::subscriptions daybook::testing daybook_erasure_proto
          daybook_erasure_test_proto ${daybook_rocksdb})
 endif()

@@ -54,7 +54,7 @@ if(DAYBOOK_BUILD_TESTS)
          daybook::topic_source daybook_test_proto
     SLOW PublishingTest.ACluster*:ConsumingTest.ACluster*:TopicListenTest.ACluster*)
   daybook_test(partial_cluster_test SOURCES tests/partial_backup_test.cc tests/partial_erasure_test.cc
-                                            tests/partial_reads_test.cc
+                                            tests/partial_reads_test.cc tests/old_deadlines_test.cc
     DEPS daybook::topics daybook::cluster daybook::erasure daybook::http_testing daybook::testing daybook_erasure_proto
          daybook_erasure_test_proto daybook_test_proto daybook_tool_parts Boost::json ${daybook_rocksdb}
     SLOW Partial*:RestoredModel* COSTLY)

@@ -3,6 +3,7 @@
 #include <google/protobuf/descriptor.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -62,8 +63,51 @@ bool HasEnabledModel(const ServiceParts& parts, const QueryPart& query) {
   });
 }
 
+absl::StatusOr<std::vector<QueryPart::Source>> SourcesOf(const ServiceParts& parts, const QueryPart& query) {
+  std::vector<QueryPart::Source> sources;
+  std::set<const Message*> types;
+  for (const QueryPart& source : query.PerSource()) {
+    if (query.read) DAYBOOK_RETURN_IF_ERROR(CheckHasRows(parts, query.path, source.model));
+    for (const Message* const type : source.rows) {
+      if (types.insert(type).second) continue;
+      return absl::InvalidArgumentError(absl::StrCat("the route ", query.path, ": two of its read models have rows of ",
+                                                     type->GetTypeName(), ". Give one of them another RowMessage"));
+    }
+    sources.push_back({source.model, source.rows});
+  }
+  return sources;
+}
+
+absl::Status CheckShownField(const ViewPart& view) {
+  if (view.shown_field.empty()) return absl::OkStatus();
+  const std::string place = absl::StrCat("the route ", view.path, " cannot show ", view.shown_field, ": ");
+  const FieldDescriptor* const field = view.ShownField();
+  if (field == nullptr || field->message_type() == nullptr || field->is_map()) {
+    return absl::InvalidArgumentError(absl::StrCat(place, "name a message field of ", view.type->GetTypeName()));
+  }
+  const FieldDescriptor* const id = field->message_type()->FindFieldByName("id");
+  const bool has_id = id != nullptr && !id->is_repeated() && id->message_type() == nullptr;
+  if (!field->is_repeated() || (view.kind == ViewPart::Kind::kOne && has_id && !view.KeyVariables().empty())) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat(place, "a repeated field needs a View whose last variable selects an element by its field id"));
+}
+
+absl::StatusOr<std::unique_ptr<ViewRoute>> ViewRouteOf(const ServiceParts& parts, const ViewPart& view) {
+  DAYBOOK_RETURN_IF_ERROR(CheckHasRows(parts, view.path, view.model));
+  DAYBOOK_RETURN_IF_ERROR(CheckShownField(view));
+  DAYBOOK_ASSIGN_OR_RETURN(ListFields fields, ListFields::Of(parts, view));
+  std::optional<TotalsFields> totals;
+  if (view.kind == ViewPart::Kind::kTotals) {
+    DAYBOOK_ASSIGN_OR_RETURN(totals, TotalsFields::Of(parts, view));
+  }
+  return std::make_unique<ViewRoute>(&view, PathTemplate(view.path), RequirementsOf(parts, view), std::move(fields),
+                                     std::move(totals), view.KeyVariables(), view.ShownField());
+}
+
 absl::StatusOr<QueryRoute> QueryRouteOf(const ServiceParts& parts, const QueryPart& query) {
-  if (query.read) DAYBOOK_RETURN_IF_ERROR(CheckHasRows(parts, query.path, query.model));
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<QueryPart::Source> sources, SourcesOf(parts, query));
   const google::protobuf::Descriptor& type = *query.request->GetDescriptor();
   const std::string place = absl::StrCat("the route ", query.path, " for ", type.full_name(), ": ");
   PathTemplate path(query.path);
@@ -77,7 +121,8 @@ absl::StatusOr<QueryRoute> QueryRouteOf(const ServiceParts& parts, const QueryPa
     return absl::InvalidArgumentError(
         absl::StrCat(place, "no parameter can set the field ", type.field(i)->name(), ". Use scalars and Timestamps"));
   }
-  return QueryRoute{&query, std::move(path), std::make_shared<QueryRules>(QueryRules::Of(parts, query))};
+  return QueryRoute{&query, std::move(path), std::make_shared<QueryRules>(QueryRules::Of(parts, query)),
+                    std::move(sources)};
 }
 
 absl::StatusOr<HistoryRoute> HistoryRouteOf(const ServiceParts& parts, const HistoryPart& history) {
@@ -87,9 +132,10 @@ absl::StatusOr<HistoryRoute> HistoryRouteOf(const ServiceParts& parts, const His
     return absl::InvalidArgumentError(absl::StrCat(place, "add its aggregate first, with App::Add"));
   }
   if (PathTemplate(history.path).variables() != std::vector<std::string>{"id"}) {
-    return absl::InvalidArgumentError(absl::StrCat(place, "a history's path has {id}, and no other variable"));
+    return absl::InvalidArgumentError(absl::StrCat(place, "its path needs {id}, and no other variable"));
   }
-  return HistoryRoute{&history, RequirementsOf(parts, history), history.decoder_of(aggregate->upcasters)};
+  EventDecoder decode = history.decoder_of != nullptr ? history.decoder_of(aggregate->upcasters) : nullptr;
+  return HistoryRoute{&history, RequirementsOf(parts, history), std::move(decode)};
 }
 
 // The view of what a command with {id} changes: the one with the longest path that the command's is at or below.
@@ -118,7 +164,7 @@ const ViewRoute* ShownOnceCreated(const Api& api, const CommandRoute& creating) 
 
 // Whether `view` joins a variable of a command's path with other parts to a key.
 bool JoinsToKey(const ViewRoute& view, const PathTemplate& path, const std::string& variable) {
-  const std::vector<std::string>& parts = view.path.variables();
+  const std::vector<std::string>& parts = view.key_variables;
   if (view.part->kind == ViewPart::Kind::kOne && parts.size() < 2) return false;
   if (std::find(parts.begin(), parts.end(), variable) == parts.end()) return false;
   // Each kind of resource has its own {id}.
@@ -135,9 +181,23 @@ std::string CommandRoute::AmbiguousVariable(const VariableValue& value) const {
   return "";
 }
 
+WriteRules CommandRoute::HeaderRules() const {
+  return {.needs_key = part->method == http::Method::kPost,
+          .needs_if_match = part->method == http::Method::kPatch || part->requires_if_match};
+}
+
+const google::protobuf::Descriptor& ViewRoute::ShownType() const {
+  return shown_field != nullptr ? *shown_field->message_type() : *part->type->GetDescriptor();
+}
+
 RowKey ViewRoute::KeyOf(const VariableValue& value) const {
   RowKey key;
-  for (const std::string& variable : path.variables()) {
+  if (totals) {
+    for (const std::string& variable : path.variables()) key.parts.emplace_back(variable, value(variable));
+    return key;
+  }
+  if (shown_field != nullptr && shown_field->is_repeated()) key.element_id = value(path.variables().back());
+  for (const std::string& variable : key_variables) {
     daybook::internal::AppendKeyPart(key.parts.emplace_back(variable, value(variable)).second, key.text);
     key.text.push_back('/');
   }
@@ -149,15 +209,13 @@ RowKey ViewRoute::KeyOf(const VariableValue& value) const {
 
 absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const ServiceParts& parts, Engine& engine,
                                                      std::shared_ptr<Admission> admission, absl::Status write_refusal,
-                                                     LongReads* long_reads) {
+                                                     ReadThreads threads) {
   Pipeline pipeline({engine.models(), &engine, admission, &engine.history()}, {.service = service});
-  auto api = std::make_shared<Api>(
-      Api{std::move(service), std::move(pipeline), engine, std::move(admission), std::move(write_refusal), long_reads});
+  auto api = std::make_shared<Api>(Api{std::move(service), std::move(pipeline), engine, std::move(admission),
+                                       std::move(write_refusal), threads.long_reads, threads.live_reads,
+                                       parts.operations_path});
   for (const ViewPart& view : parts.views) {
-    DAYBOOK_RETURN_IF_ERROR(CheckHasRows(parts, view.path, view.model));
-    DAYBOOK_ASSIGN_OR_RETURN(ListFields fields, ListFields::Of(parts, view));
-    api->views.push_back(std::make_unique<ViewRoute>(
-        ViewRoute{&view, PathTemplate(view.path), RequirementsOf(parts, view), std::move(fields)}));
+    DAYBOOK_ASSIGN_OR_RETURN(api->views.emplace_back(), ViewRouteOf(parts, view));
   }
   for (const QueryPart& query : parts.queries) {
     DAYBOOK_RETURN_IF_ERROR(ModelOfRoute(parts, query.path, query.model).status());
@@ -194,7 +252,7 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
 
 OperationLinks Api::LinksOf(const WriteResult& result) const {
   const runtime::CommandOutcome& outcome = result.outcome;
-  OperationLinks links = {.operations = "/operations/", .token = result.token};
+  OperationLinks links = {.operations = operations_path + "/", .token = result.token};
   const auto route = std::find_if(commands.rbegin(), commands.rend(), [&](const CommandRoute& one) {
     return one.part->category == outcome.stream.category() && one.path.variables().size() == 1 && one.path.HasId();
   });

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,7 +13,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "daybook/api/internal/lists/list_fields.h"
+#include "daybook/api/internal/lists/parsed_rows.h"
 #include "daybook/api/internal/reads.h"
+#include "daybook/api/internal/totals/totals_fields.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/internal/access/admission.h"
 #include "daybook/app/internal/access/query_condition.h"
@@ -36,37 +39,54 @@ struct CommandRoute {
 
   // The first of them whose value has a slash; "" = none.
   std::string AmbiguousVariable(const VariableValue& value) const;
+  WriteRules HeaderRules() const;
 };
 struct ViewRoute {
   const ViewPart* part;
   PathTemplate path;
   Requirements required;
   ListFields fields;
+  std::optional<TotalsFields> totals;  // set if the route's kind is kTotals
+  std::vector<std::string> key_variables;
+  const FieldDescriptor* shown_field;  // null = the whole row
 
   RowKey KeyOf(const VariableValue& value) const;
+  // Returns the type of a view's response, or of a list's items.
+  const google::protobuf::Descriptor& ShownType() const;
 };
 struct HistoryRoute {
   const HistoryPart* part;
   Requirements required;
-  EventDecoder decode;
+  EventDecoder decode;  // empty for a StateAt
 };
 struct QueryRoute {
   const QueryPart* part;
   PathTemplate path;
   std::shared_ptr<const QueryRules> rules;
+  std::vector<QueryPart::Source> sources;  // all of its read models
+};
+
+class LiveReads;
+
+// The threads on which reads run or wait. Each is null if the service has no route that needs it.
+struct ReadThreads {
+  LongReads* long_reads = nullptr;
+  LiveReads* live_reads = nullptr;
 };
 
 // The routes of a service and what their handlers work with, the same for REST and gRPC.
 //
-// Thread safety: const after Make, from any thread. The engine, the parts and `long_reads` outlive its use.
+// Thread safety: const after Make, from any thread. The engine, the parts and the threads outlive its use.
 struct Api {
   // kInvalidArgument: a route that cannot work, with what to change.
   static absl::StatusOr<std::shared_ptr<const Api>> Make(std::string service, const ServiceParts& parts, Engine& engine,
                                                          std::shared_ptr<Admission> admission,
-                                                         absl::Status write_refusal, LongReads* long_reads);
+                                                         absl::Status write_refusal, ReadThreads threads);
 
   // Links of what a write changed.
   OperationLinks LinksOf(const WriteResult& result) const;
+  std::string BatchPath() const { return operations_path + ":batch"; }
+  std::string OperationPath() const { return operations_path + "/{operation_id}"; }
 
   std::string service;
   Pipeline pipeline;
@@ -74,14 +94,14 @@ struct Api {
   std::shared_ptr<Admission> admission;
   absl::Status write_refusal;  // OK, or the response to every write and operation lookup
   LongReads* long_reads;       // null if there are no histories or queries
+  LiveReads* live_reads;       // null if there are no views
+  std::string operations_path;
+  std::unique_ptr<ParsedRowCache> parsed_rows = std::make_unique<ParsedRowCache>();
   std::vector<std::unique_ptr<ViewRoute>> views = {};
   std::vector<CommandRoute> commands = {};
   std::vector<HistoryRoute> histories = {};
   std::vector<QueryRoute> queries = {};  // without those whose read model the settings disable
 };
-
-// Where many writes are sent in one request.
-inline constexpr char kBatchPath[] = "/operations:batch";
 
 }  // namespace daybook::app::internal
 

@@ -87,6 +87,7 @@ absl::StatusOr<KeyedView> FindKeyedView(const Api& api, ViewPart::Kind kind, std
     const ViewPart& view = *route->part;
     const std::vector<std::string>& names = route->path.variables();
     if (view.kind != kind || view.model != model || view.type != &type || names.size() != values.size()) continue;
+    if (route->shown_field != nullptr) continue;  // its result has another type
     const auto value = [&](std::string_view name) { return values[std::ranges::find(names, name) - names.begin()]; };
     for (const std::string& name : names) {
       if (value(name).empty()) return BadParameter(name, "it must not be empty.");
@@ -114,7 +115,7 @@ absl::Status AwaitFreshView(const Api& api, std::string_view model, const ViewOp
 }
 
 struct CopiedItems final : PageItems {
-  void Add(const Message& row) override { rows.emplace_back(row.New())->CopyFrom(row); }
+  void Add(ListedRow& row) override { rows.emplace_back(row.message().New())->CopyFrom(row.message()); }
   void Clear() override { rows.clear(); }
 
   std::vector<std::unique_ptr<Message>> rows;
@@ -176,7 +177,9 @@ absl::StatusOr<app::ViewRow<std::unique_ptr<EmbeddedApp::Message>>> EmbeddedApp:
                                                    request.GetTypeName(), " to ", type.GetTypeName(),
                                                    ". Declare one with App::Query"));
   }
-  DAYBOOK_RETURN_IF_ERROR(app::internal::AwaitFreshView(api(), route->part->model, options));
+  for (const app::internal::QueryPart::Source& source : route->sources) {
+    DAYBOOK_RETURN_IF_ERROR(app::internal::AwaitFreshView(api(), source.model, options));
+  }
   std::unique_ptr<Message> copy(request.New());
   copy->CopyFrom(request);
   const auto run = [&](auto done) {

@@ -5,15 +5,18 @@
 #include <cstdint>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/access/condition.h"
+#include "daybook/app/internal/erasure_rule.h"
 #include "daybook/app/internal/read_model_status.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/engine/internal/engine_core.h"
 
@@ -22,21 +25,34 @@ namespace daybook::app::internal {
 namespace {
 
 constexpr std::size_t kHistoryPageBytesMax = 1 << 20;  // as stored; a page has at least one event
+constexpr ReplayLimits kStateAtLimits = {.events_max = 100'000, .bytes_max = 64 << 20};
+
+absl::Status CheckHistoryCaller(const Api& api, const HistoryRoute& route, const Caller& caller) {
+  DAYBOOK_RETURN_IF_ERROR(Condition::Bind(route.required, caller).status());
+  if (api.write_refusal.ok()) return absl::OkStatus();
+  return WithReason(absl::UnimplementedError("This process has no log to read a history from. Ask the command "
+                                             "service, or start both with --writes_address."),
+                    "NOT_SERVED_HERE");
+}
 
 absl::Status CheckHistoryRequest(const Api& api, const HistoryRoute& route, const Caller& caller,
                                  const PageRequest& request) {
-  DAYBOOK_RETURN_IF_ERROR(Condition::Bind(route.required, caller).status());
-  if (!api.write_refusal.ok()) {
-    return WithReason(absl::UnimplementedError("This process has no log to read a history from. Ask the command "
-                                               "service, or start both with --writes_address."),
-                      "NOT_SERVED_HERE");
-  }
+  DAYBOOK_RETURN_IF_ERROR(CheckHistoryCaller(api, route, caller));
   if (!request.filters.empty()) return BadParameter(request.filters.front().first, "there is no such parameter here.");
   return CheckLimit(request.limit);
 }
 
+absl::Status ReplicaIsBehind() {
+  return WithReason(absl::UnavailableError("This replica has not caught up with the stream. Try again."),
+                    "NOT_YET_SHOWN");
+}
+
+// Returns the current state of a stream, given a head that it has reached.
+using CurrentStateLoader = absl::FunctionRef<absl::StatusOr<std::unique_ptr<Message>>(Revision head)>;
+
 // Returns the stream's last revision, if the caller may read it.
-absl::StatusOr<Revision> ReadableHead(Engine& engine, const StreamId& stream, const Condition& condition) {
+absl::StatusOr<Revision> ReadableHead(Engine& engine, const StreamId& stream, const Condition& condition,
+                                      CurrentStateLoader load) {
   DAYBOOK_RETURN_IF_ERROR(engine.CheckStream(stream));
   store::StreamHead head;
   if (stream.IsValid()) {
@@ -45,8 +61,7 @@ absl::StatusOr<Revision> ReadableHead(Engine& engine, const StreamId& stream, co
   if (!condition.ReadsAll()) {
     if (!stream.IsValid()) return Denied();
     // The state is loaded after the head, so a former owner never gets the next owner's events.
-    DAYBOOK_ASSIGN_OR_RETURN(const auto state,
-                             EngineCore::Of(engine).command_handler(stream.category()).Load(stream.key()));
+    DAYBOOK_ASSIGN_OR_RETURN(const auto state, load(head.revision));
     DAYBOOK_RETURN_IF_ERROR(condition.CheckState(stream.key(), *state));
   }
   if (head.revision == Revision()) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
@@ -82,7 +97,10 @@ absl::StatusOr<HistoryPage> ReadHistoryPage(Engine& engine, const HistoryRoute& 
                                             const PageRequest& request) {
   const StreamId stream(route.part->category, request.prefix.text);
   DAYBOOK_ASSIGN_OR_RETURN(const Condition condition, Condition::Bind(route.required, caller));
-  DAYBOOK_ASSIGN_OR_RETURN(const Revision head, ReadableHead(engine, stream, condition));
+  const auto load = [&](Revision /*head*/) {
+    return EngineCore::Of(engine).command_handler(stream.category()).Load(stream.key());
+  };
+  DAYBOOK_ASSIGN_OR_RETURN(const Revision head, ReadableHead(engine, stream, condition, load));
   DAYBOOK_ASSIGN_OR_RETURN(Revision last, RevisionBefore(request.cursor, stream, head));
   const auto events = engine.store().ReadStream(stream, last.Next(), store::Direction::kForwards);
   HistoryPage page;
@@ -101,6 +119,89 @@ absl::StatusOr<HistoryPage> ReadHistoryPage(Engine& engine, const HistoryRoute& 
   }
   if (last < head) page.next_cursor = absl::WebSafeBase64Escape(absl::StrCat(CursorPrefixOf(stream), last.value()));
   return page;
+}
+
+const AggregatePart& AggregateOfStream(Engine& engine, const StreamId& stream) {
+  return *std::ranges::find(EngineCore::Of(engine).aggregates(), stream.category(), &AggregatePart::category);
+}
+
+absl::Status StateTooCostly(std::string_view cause) {
+  return WithReason(absl::InvalidArgumentError(ToAbsl(cause)), "QUERY_TOO_LARGE");
+}
+
+// Without a replica, each read of a stream first searches all of it for its last erasure.
+bool NeedsErasureSearch(Engine& engine, const StreamId& stream) {
+  const absl::StatusOr<PartitionId> partition = engine.partition().PartitionOf(stream);
+  return partition.ok() && !EngineCore::Of(engine).backend().IsLocal(*partition) &&
+         !ErasingTypesOf({AggregateOfStream(engine, stream)}).empty();
+}
+
+// `head` is a revision that the stream has reached. The point is not beyond it.
+absl::StatusOr<PastState> ReadWithinLimits(Engine& engine, const StreamId& stream, const StatePoint& point,
+                                           Revision head) {
+  if (head.value() > kStateAtLimits.events_max && NeedsErasureSearch(engine, stream)) {
+    return StateTooCostly("This stream has more than 100,000 events. Ask an instance that stores its partition.");
+  }
+  absl::StatusOr<PastState> past = ReadPastState(engine, stream, point, kStateAtLimits);
+  if (past.ok() || !ReasonOf(past.status()).empty()) return past;
+  switch (past.status().code()) {
+    case absl::StatusCode::kNotFound:
+      if (!point.time) return ReplicaIsBehind();
+      return WithReason(absl::NotFoundError("The resource did not exist yet at that time."), "NOT_FOUND");
+    case absl::StatusCode::kOutOfRange:
+      return ReplicaIsBehind();
+    case absl::StatusCode::kInvalidArgument:
+      return WithReason(past.status(), "BAD_PARAMETER");
+    case absl::StatusCode::kResourceExhausted:
+      return StateTooCostly(
+          "This state needs more than 100,000 events or 64 MiB. Ask for an early revision, or let an operator run "
+          "`daybook state`.");
+    default:
+      return past;
+  }
+}
+
+// Sets the fields that projection::States sets.
+void SetIdAndVersion(std::string_view key, Revision revision, Message& state) {
+  const google::protobuf::Reflection& fields = *state.GetReflection();
+  const FieldDescriptor* const id = state.GetDescriptor()->FindFieldByName("id");
+  if (id != nullptr && !id->is_repeated() && id->cpp_type() == FieldDescriptor::CPPTYPE_STRING) {
+    fields.SetString(&state, id, std::string(key));
+  }
+  const FieldDescriptor* const version = state.GetDescriptor()->FindFieldByName("version");
+  if (version == nullptr || version->is_repeated()) return;
+  switch (version->cpp_type()) {
+    case FieldDescriptor::CPPTYPE_UINT64:
+      return fields.SetUInt64(&state, version, revision.value());
+    case FieldDescriptor::CPPTYPE_INT64:
+      return fields.SetInt64(&state, version, static_cast<std::int64_t>(revision.value()));
+    case FieldDescriptor::CPPTYPE_UINT32:
+      return fields.SetUInt32(&state, version, static_cast<std::uint32_t>(revision.value()));
+    case FieldDescriptor::CPPTYPE_INT32:
+      return fields.SetInt32(&state, version, static_cast<std::int32_t>(revision.value()));
+    default:
+      return;
+  }
+}
+
+absl::StatusOr<PastState> ReadPermittedState(Engine& engine, const HistoryRoute& route, const Caller& caller,
+                                             const StreamId& stream, const StatePoint& point) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Condition condition, Condition::Bind(route.required, caller));
+  const auto load = [&](Revision head) -> absl::StatusOr<std::unique_ptr<Message>> {
+    if (head == Revision()) return std::unique_ptr<Message>(AggregateOfStream(engine, stream).fold.empty->New());
+    DAYBOOK_ASSIGN_OR_RETURN(PastState current, ReadWithinLimits(engine, stream, {}, head));
+    if (current.revision < head) return ReplicaIsBehind();
+    return std::move(current.state);
+  };
+  DAYBOOK_ASSIGN_OR_RETURN(const Revision head, ReadableHead(engine, stream, condition, load));
+  if (point.revision > head) {
+    return BadParameter("revision", absl::StrCat("the latest revision is ", head.value(),
+                                                 ". After a write, send its Consistency-Token."));
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(PastState past,
+                           ReadWithinLimits(engine, stream, {point.revision.value_or(head), point.time}, head));
+  SetIdAndVersion(stream.key(), past.revision, *past.state);
+  return past;
 }
 
 // Waits for the write in a service without read models. A remote partition may be read from a follower, which has only
@@ -144,6 +245,20 @@ void WhenLogHas(const Api& api, const LogPlaces& places, absl::AnyInvocable<void
                          });
 }
 
+// Runs `read` once the log here has the tokens' writes to the stream's partition, or calls it with an error.
+void QueueStreamRead(const Api& api, const StreamId& stream, const std::vector<std::string_view>& tokens,
+                     LongReads::Read read) {
+  absl::StatusOr<LogPlaces> places = api.pipeline.PlacesOf(tokens);
+  if (!places.ok()) return read(places.status());
+  const auto own = api.engine.partition().PartitionOf(stream);
+  std::erase_if(*places, [&](const LogPlace& place) { return own.ok() && place.partition != *own; });
+  // The read can wait for the disk or for another instance, so it leaves the I/O threads.
+  WhenLogHas(api, *places, [queue = api.long_reads, read = std::move(read)](const absl::Status& fresh) mutable {
+    if (!fresh.ok()) return read(fresh);
+    queue->Run(std::move(read));
+  });
+}
+
 }  // namespace
 
 void ReadHistory(const std::shared_ptr<const Api>& api, const HistoryRoute& route, const Caller& caller,
@@ -151,20 +266,27 @@ void ReadHistory(const std::shared_ptr<const Api>& api, const HistoryRoute& rout
   if (const absl::Status checked = CheckHistoryRequest(*api, route, caller, request); !checked.ok()) {
     return done(checked);
   }
-  absl::StatusOr<LogPlaces> places = api->pipeline.PlacesOf(tokens);
-  if (!places.ok()) return done(places.status());
-  const auto own = api->engine.partition().PartitionOf(StreamId(route.part->category, request.prefix.text));
-  std::erase_if(*places, [&](const LogPlace& place) { return own.ok() && place.partition != *own; });
+  const StreamId stream(route.part->category, request.prefix.text);
   auto read = [api, &route, caller, request = std::move(request),
                done = std::move(done)](const absl::Status& admitted) mutable {
     if (!admitted.ok()) return done(admitted);
     done(ReadHistoryPage(api->engine, route, caller, request));
   };
-  // The read can wait for the disk or for another instance, so it leaves the I/O threads.
-  WhenLogHas(*api, *places, [queue = api->long_reads, read = std::move(read)](const absl::Status& fresh) mutable {
-    if (!fresh.ok()) return read(fresh);
-    queue->Run(std::move(read));
-  });
+  QueueStreamRead(*api, stream, tokens, std::move(read));
+}
+
+void ReadStateAt(const std::shared_ptr<const Api>& api, const HistoryRoute& route, const Caller& caller,
+                 std::string_view key, const StatePoint& point, const std::vector<std::string_view>& tokens,
+                 PastStateHandler done) {
+  if (const absl::Status checked = CheckHistoryCaller(*api, route, caller); !checked.ok()) return done(checked);
+  if (point.revision && point.time) return done(BadParameter("revision", "must not be given together with `at`."));
+  if (point.revision == Revision()) return done(BadParameter("revision", "the first revision is 1."));
+  const StreamId stream(route.part->category, key);
+  auto read = [api, &route, caller, stream, point, done = std::move(done)](const absl::Status& admitted) mutable {
+    if (!admitted.ok()) return done(admitted);
+    done(ReadPermittedState(api->engine, route, caller, stream, point));
+  };
+  QueueStreamRead(*api, stream, tokens, std::move(read));
 }
 
 }  // namespace daybook::app::internal

@@ -13,8 +13,9 @@
 #include "daybook/app/caller.h"
 #include "daybook/core/strong.h"
 #include "daybook/core/timestamp.h"
+#include "daybook/engine/internal/past_state.h"
 
-// Reads the declared History routes, for REST and gRPC.
+// Reads the declared History and StateAt routes, for REST and gRPC.
 namespace daybook::app::internal {
 
 struct HistoryItem {
@@ -37,6 +38,14 @@ using HistoryHandler = absl::AnyInvocable<void(absl::StatusOr<HistoryPage>)>;
 // NOT_SERVED_HERE, or like Pipeline::PlacesOf and WhenFresh.
 void ReadHistory(const std::shared_ptr<const Api>& api, const HistoryRoute& route, const Caller& caller,
                  PageRequest request, const std::vector<std::string_view>& tokens, HistoryHandler done);
+
+using PastStateHandler = absl::AnyInvocable<void(absl::StatusOr<PastState>)>;
+
+// Reads the state of the aggregate `key` at a revision, at a time, or now, with its fields `id` and `version` filled.
+// It waits and fails like ReadHistory, and also with QUERY_TOO_LARGE.
+void ReadStateAt(const std::shared_ptr<const Api>& api, const HistoryRoute& route, const Caller& caller,
+                 std::string_view key, const StatePoint& point, const std::vector<std::string_view>& tokens,
+                 PastStateHandler done);
 
 }  // namespace daybook::app::internal
 

@@ -14,15 +14,13 @@
 #include "daybook/api/internal/grpc_batch.h"
 #include "daybook/api/internal/grpc_command.h"
 #include "daybook/api/internal/grpc_history.h"
-#include "daybook/api/internal/lists/grpc_list_request.h"
-#include "daybook/api/internal/lists/list_pages.h"
+#include "daybook/api/internal/grpc_views.h"
 #include "daybook/api/internal/queries.h"
 #include "daybook/api/internal/reads.h"
 #include "daybook/api/internal/writes.h"
 #include "daybook/app/answers.h"
 #include "daybook/app/internal/conditions.h"
 #include "daybook/app/internal/read_model_status.h"
-#include "daybook/app/message_json.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
@@ -123,76 +121,17 @@ Handle HandlerOf(const SharedApi& api, const CommandRoute& route, bool empty) {
 
 // --- Reads -----------------------------------------------------------------------------------------------------------
 
-using Read = std::function<absl::StatusOr<std::string>(const Caller&, const Message& request)>;
-
-Handle HandlerOf(const SharedApi& api, const ViewPart& view, const Message& request_type, Read read) {
-  return [api, &view, &request_type, read = std::move(read)](const std::string& bytes, rpc::BytesCall call) {
-    Admitted(*api, call, [&](const Caller& caller) {
-      std::shared_ptr<Message> request(request_type.New());
-      if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->service);
-      const absl::StatusOr<LogPlaces> places = api->pipeline.PlacesOf(call.call().MetadataAll("consistency-token"));
-      if (!places.ok()) return call.Refuse(places.status(), api->service);
-      api->pipeline.WhenFresh(
-          view.model, *places, Pipeline::kTokenWait,
-          [api, &view, caller, request, read, call = std::move(call)](const absl::Status& fresh) mutable {
-            const std::uint64_t missing = MissingChanges(*api, view, caller);
-            const absl::StatusOr<std::string> response = fresh.ok() ? read(caller, *request) : fresh;
-            if (!response.ok()) return call.Refuse(response.status(), api->service);
-            if (missing > 0) call.call().AddTrailing("missing-changes", absl::StrCat(missing));
-            call.Respond(*response);
-          });
-    });
-  };
-}
-
-absl::StatusOr<std::string> RowFor(const Api& api, const ViewRoute& route, const Caller& caller,
-                                   const Message& request) {
-  DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
-  const RowKey key = route.KeyOf([&](std::string_view variable) { return TextOf(request, variable); });
-  DAYBOOK_ASSIGN_OR_RETURN(const ShownRow row, ReadRow(api, route, caller, key));
-  return row.message->SerializeAsString();
-}
-
-// A total without its flag would look exact.
-absl::Status SetTotal(const Total& total, Message& page) {
-  const pb::FieldDescriptor* const rows = page.GetDescriptor()->FindFieldByName("total");
-  const pb::FieldDescriptor* const is_exact = page.GetDescriptor()->FindFieldByName("total_is_exact");
-  const auto set = [&](const pb::FieldDescriptor* field, const std::string& text) {
-    return field != nullptr && !field->is_repeated() && field->message_type() == nullptr &&
-           SetFromText(*field, text, page);
-  };
-  if (set(rows, absl::StrCat(total.rows)) && set(is_exact, total.is_exact ? "true" : "false")) return absl::OkStatus();
-  return absl::UnimplementedError(
-      absl::StrCat(page.GetTypeName(),
-                   " needs an integer total together with a bool total_is_exact. Change the service's .proto file."));
-}
-
-// Fills the field `items` of a response.
-class ResponseItems final : public PageItems {
- public:
-  explicit ResponseItems(Message& response)
-      : response_(response), field_(response.GetDescriptor()->FindFieldByName("items")) {}
-
-  void Add(const Message& row) override { response_.GetReflection()->AddMessage(&response_, field_)->CopyFrom(row); }
-  void Clear() override { response_.GetReflection()->ClearField(&response_, field_); }
-
- private:
-  Message& response_;
-  const pb::FieldDescriptor* const field_;
-};
-
-absl::StatusOr<std::string> PageFor(const Api& api, const ViewRoute& route, const Message& response_type,
-                                    const Caller& caller, const Message& request) {
-  DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, request));
-  PageRequest asked = PageRequestOf(route, request);
-  asked.wants_total = response_type.GetDescriptor()->FindFieldByName("total") != nullptr;
-  const std::unique_ptr<Message> response(response_type.New());
-  ResponseItems items(*response);
-  DAYBOOK_ASSIGN_OR_RETURN(const Page page, ReadPage(api, route, caller, asked, items));
-  response->GetReflection()->SetString(response.get(), response->GetDescriptor()->FindFieldByName("next_cursor"),
-                                       page.next_cursor);
-  if (page.total && asked.wants_total) DAYBOOK_RETURN_IF_ERROR(SetTotal(*page.total, *response));
-  return response->SerializeAsString();
+Handle HandlerOf(const SharedApi& api, const ViewRoute& route, const pb::MethodDescriptor& method) {
+  pb::MessageFactory& messages = *pb::MessageFactory::generated_factory();
+  return
+      [api, &route, &request_type = *messages.GetPrototype(method.input_type()),
+       &response_type = *messages.GetPrototype(method.output_type())](const std::string& bytes, rpc::BytesCall call) {
+        Admitted(*api, call, [&](const Caller& caller) {
+          const std::unique_ptr<Message> request(request_type.New());
+          if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->service);
+          ServeViewCall(api, route, caller, *request, response_type, std::move(call));
+        });
+      };
 }
 
 Handle HandlerOf(const SharedApi& api, const QueryRoute& route) {
@@ -214,13 +153,6 @@ Handle HandlerOf(const SharedApi& api, const QueryRoute& route) {
 
 // --- Which method is which route -------------------------------------------------------------------------------------
 
-bool IsPageOf(const pb::Descriptor& type, const pb::Descriptor& row) {
-  const pb::FieldDescriptor* const items = type.FindFieldByName("items");
-  const pb::FieldDescriptor* const cursor = type.FindFieldByName("next_cursor");
-  return items != nullptr && items->is_repeated() && items->message_type() == &row && cursor != nullptr &&
-         cursor->type() == pb::FieldDescriptor::TYPE_STRING && !cursor->is_repeated();
-}
-
 // A view would respond with OK although nothing was executed. A read can share a command's message if its name says so.
 bool SendsCommand(const Api& api, const pb::MethodDescriptor& method) {
   const std::string_view name = method.name();
@@ -235,11 +167,10 @@ bool SendsCommand(const Api& api, const pb::MethodDescriptor& method) {
 Handle FindRoute(const SharedApi& api, const pb::MethodDescriptor& method) {
   const pb::Descriptor& takes = *method.input_type();
   const pb::Descriptor& gives = *method.output_type();
-  pb::MessageFactory& messages = *pb::MessageFactory::generated_factory();
   for (const CommandRoute& route : api->commands) {
     if (route.part->type->GetDescriptor() != &takes || !HasAll(takes, route.path.variables())) continue;
     const bool empty = gives.full_name() == "google.protobuf.Empty";
-    if (empty || (route.shows != nullptr && route.shows->part->type->GetDescriptor() == &gives)) {
+    if (empty || (route.shows != nullptr && &route.shows->ShownType() == &gives)) {
       return HandlerOf(api, route, empty);
     }
   }
@@ -251,20 +182,7 @@ Handle FindRoute(const SharedApi& api, const pb::MethodDescriptor& method) {
   }
   if (SendsCommand(*api, method)) return nullptr;
   for (const std::unique_ptr<ViewRoute>& route : api->views) {
-    if (!HasAll(takes, route->path.variables())) continue;
-    const pb::Descriptor& row = *route->part->type->GetDescriptor();
-    const Message& request_type = *messages.GetPrototype(&takes);
-    if (route->part->kind == ViewPart::Kind::kOne && &row == &gives) {
-      return HandlerOf(api, *route->part, request_type,
-                       [api, &route = *route](const Caller& c, const Message& r) { return RowFor(*api, route, c, r); });
-    }
-    if (route->part->kind == ViewPart::Kind::kList && IsPageOf(gives, row)) {
-      const Message& response_type = *messages.GetPrototype(&gives);
-      return HandlerOf(api, *route->part, request_type,
-                       [api, &route = *route, &response_type](const Caller& c, const Message& r) {
-                         return PageFor(*api, route, response_type, c, r);
-                       });
-    }
+    if (FitsView(method, *route)) return HandlerOf(api, *route, method);
   }
   return nullptr;
 }
@@ -274,15 +192,18 @@ Handle FindRoute(const SharedApi& api, const pb::MethodDescriptor& method) {
 std::vector<std::unique_ptr<rpc::NamedMethods>> MakeServices(const SharedApi& api,
                                                              std::vector<const pb::MethodDescriptor*>& unserved) {
   std::vector<const pb::FileDescriptor*> files;
-  const auto note = [&](const Message& type) {
-    const pb::FileDescriptor* const file = type.GetDescriptor()->file();
+  const auto note = [&](const pb::Descriptor& type) {
+    const pb::FileDescriptor* const file = type.file();
     if (std::find(files.begin(), files.end(), file) == files.end()) files.push_back(file);
   };
-  for (const CommandRoute& route : api->commands) note(*route.part->type);
-  for (const auto& route : api->views) note(*route->part->type);
+  for (const CommandRoute& route : api->commands) note(*route.part->type->GetDescriptor());
+  for (const auto& route : api->views) {
+    note(*route->part->type->GetDescriptor());
+    note(route->ShownType());
+  }
   for (const QueryRoute& route : api->queries) {
-    note(*route.part->request);
-    note(*route.part->response);
+    note(*route.part->request->GetDescriptor());
+    note(*route.part->response->GetDescriptor());
   }
   std::vector<std::unique_ptr<rpc::NamedMethods>> services;
   if (!api->commands.empty()) services.push_back(MakeBatchService(api));

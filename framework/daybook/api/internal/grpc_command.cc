@@ -47,11 +47,8 @@ absl::StatusOr<WriteRequest> ReadCommand(const CommandRoute& route, const Caller
   std::string id = route.path.HasId() ? TextOf(*command, "id") : "";
   const auto value = [&](std::string_view variable) { return TextOf(*command, variable); };
   std::string ambiguous = route.AmbiguousVariable(value);
-  const http::Method method = route.part->method;
-  DAYBOOK_ASSIGN_OR_RETURN(WriteHead head, ReadWriteHead(values,
-                                                         {.needs_key = method == http::Method::kPost,
-                                                          .needs_if_match = method == http::Method::kPatch},
-                                                         caller.name, route.path.Fill(value)));
+  DAYBOOK_ASSIGN_OR_RETURN(WriteHead head,
+                           ReadWriteHead(values, route.HeaderRules(), caller.name, route.path.Fill(value)));
   WriteRequest write{route.part, std::move(command), std::move(head)};
   write.id = std::move(id);
   write.ambiguous = std::move(ambiguous);

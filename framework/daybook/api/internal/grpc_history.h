@@ -8,7 +8,7 @@
 
 namespace daybook::app::internal {
 
-// Returns the service daybook.v1.Histories, which serves the aggregates that have a History route.
+// Returns the service daybook.v1.Histories, which serves the aggregates that have a History or StateAt route.
 std::unique_ptr<rpc::NamedMethods> MakeHistoryService(const std::shared_ptr<const Api>& api);
 
 }  // namespace daybook::app::internal

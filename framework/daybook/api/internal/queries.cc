@@ -1,7 +1,9 @@
 #include "daybook/api/internal/queries.h"
 
+#include <algorithm>
 #include <atomic>
 #include <exception>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -10,6 +12,7 @@
 #include "daybook/api/internal/query_rows.h"
 #include "daybook/api/internal/reads.h"
 #include "daybook/app/internal/access/condition.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/engine/internal/engine_core.h"
@@ -38,17 +41,12 @@ class QueryCall : public std::enable_shared_from_this<QueryCall> {
 
   void Run(const Api& api, const QueryRoute& route) {
     const QueryPart& part = *route.part;
-    const absl::Status whole = api.pipeline.CheckModel(part.model);
-    const ModelGates& gates = EngineCore::Of(api.engine).gates();
-    const bool has_some_rows = part.read && gates.MayServeRows(whole) && gates.HasStates(part.model);
-    if (!whole.ok() && !has_some_rows) return Respond(whole);
-    const Caller& caller = condition_.caller();
-    const auto admits = [&](const Message& state) { return !part.read || condition_.Admits(state); };
-    if (const absl::Status parked = CheckNoneParked(api, part.model, caller, admits); !parked.ok())
-      return Respond(parked);
-    missing_changes_ = api.pipeline.MissingChanges(part.model, caller).value_or(0);
+    std::vector<CallerRows::Source> sources;
+    for (const QueryPart::Source& source : route.sources) {
+      if (const absl::Status added = AddSource(api, part, source, sources); !added.ok()) return Respond(added);
+    }
     try {
-      if (part.read) return Respond(ReadRows(api, route, whole));
+      if (part.read) return Respond(ReadRows(api, route, std::move(sources)));
       part.start(*request_, condition_.caller(),
                  [self = shared_from_this()](QueryPart::Result result) { self->RespondChecked(std::move(result)); });
     } catch (const std::exception& error) {
@@ -66,9 +64,27 @@ class QueryCall : public std::enable_shared_from_this<QueryCall> {
   }
 
  private:
-  QueryPart::Result ReadRows(const Api& api, const QueryRoute& route, const absl::Status& whole) {
-    DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, api.engine.models().Model(route.part->model));
-    const CallerRows rows(model, route, *request_, condition_, EngineCore::Of(api.engine).gates(), whole);
+  // Checks a read model, and takes its snapshot if the handler reads rows.
+  absl::Status AddSource(const Api& api, const QueryPart& part, const QueryPart::Source& source,
+                         std::vector<CallerRows::Source>& sources) {
+    const absl::Status whole = api.pipeline.CheckModel(source.model);
+    ModelGates& gates = EngineCore::Of(api.engine).gates();
+    const bool has_some_rows = part.read && gates.MayServeRows(whole) && gates.HasStates(source.model);
+    if (!whole.ok() && !has_some_rows) return whole;
+    const Caller& caller = condition_.caller();
+    const auto admits = [&](const Message& state) { return !part.read || condition_.Admits(state); };
+    DAYBOOK_RETURN_IF_ERROR(CheckNoneParked(api, source.model, caller, admits));
+    missing_changes_ += api.pipeline.MissingChanges(source.model, caller).value_or(0);
+    if (!caller.readable.IsAll()) missing_changes_ = std::min<std::uint64_t>(missing_changes_, 1);
+    if (!part.read) return absl::OkStatus();
+    std::vector<absl::Status> partitions = whole.ok() ? std::vector<absl::Status>() : gates.CheckEach(source.model);
+    DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, api.engine.models().Model(source.model));
+    sources.push_back({&source, whole, std::move(partitions), model.Snapshot()});
+    return absl::OkStatus();
+  }
+
+  QueryPart::Result ReadRows(const Api& api, const QueryRoute& route, std::vector<CallerRows::Source> sources) {
+    const CallerRows rows(std::move(sources), route, *request_, condition_, EngineCore::Of(api.engine).gates());
     QueryPart::Result result = route.part->read(*request_, rows);
     DAYBOOK_RETURN_IF_ERROR(rows.status());
     return result;
@@ -94,6 +110,17 @@ class QueryCall : public std::enable_shared_from_this<QueryCall> {
   std::atomic<bool> is_done_ = false;
 };
 
+// Calls `done` once all of these read models have reached the places.
+void WhenAllFresh(const Pipeline& pipeline, std::span<const QueryPart::Source> sources, const LogPlaces& places,
+                  absl::Duration deadline, absl::AnyInvocable<void(absl::Status)> done) {
+  if (sources.empty()) return done(absl::OkStatus());
+  pipeline.WhenFresh(sources.front().model, places, deadline - MonotonicNow(),
+                     [pipeline, sources, places, deadline, done = std::move(done)](absl::Status fresh) mutable {
+                       if (!fresh.ok()) return done(std::move(fresh));
+                       WhenAllFresh(pipeline, sources.subspan(1), places, deadline, std::move(done));
+                     });
+}
+
 }  // namespace
 
 void RunQuery(const std::shared_ptr<const Api>& api, const QueryRoute& route, const Caller& caller,
@@ -107,11 +134,11 @@ void RunQuery(const std::shared_ptr<const Api>& api, const QueryRoute& route, co
     if (!admitted.ok()) return call->Respond(admitted);
     call->Run(*api, route);
   };
-  api->pipeline.WhenFresh(route.part->model, *places, Pipeline::kTokenWait,
-                          [api, &route, run](const absl::Status& fresh) {
-                            if (!fresh.ok() || !route.part->read) return run(fresh);
-                            api->long_reads->Run(run);
-                          });
+  WhenAllFresh(api->pipeline, route.sources, *places, MonotonicNow() + Pipeline::kTokenWait,
+               [api, &route, run](const absl::Status& fresh) {
+                 if (!fresh.ok() || !route.part->read) return run(fresh);
+                 api->long_reads->Run(run);
+               });
 }
 
 void RunQueryHere(const Api& api, const QueryRoute& route, const Caller& caller, std::unique_ptr<Message> request,

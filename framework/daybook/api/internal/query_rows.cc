@@ -28,14 +28,17 @@ absl::Status CallerRows::ScanInto(std::string_view begin, std::string_view end, 
   return status_;
 }
 
-absl::Status CallerRows::CheckRead(std::string_view key, const Message& row) const {
+absl::StatusOr<const CallerRows::Source*> CallerRows::SourceOf(std::string_view key, const Message& row) const {
   DAYBOOK_RETURN_IF_ERROR(condition_.CheckRowType(row));
-  if (std::ranges::count(route_.part->rows, row.GetDescriptor(), &Message::GetDescriptor) == 0) {
+  const auto source = std::ranges::find_if(sources_, [&](const Source& one) {
+    return std::ranges::count(one.declared->rows, row.GetDescriptor(), &Message::GetDescriptor) > 0;
+  });
+  if (source == sources_.end()) {
     return absl::InternalError(absl::StrCat("the handler of the query ", route_.part->path, " reads a ",
-                                            row.GetTypeName(), ", which is not the RowMessage of ",
-                                            route_.part->model));
+                                            row.GetTypeName(), ", which is not the RowMessage of ", route_.part->model,
+                                            ". Name its read model in AlsoReads"));
   }
-  if (!codec::internal::JoinsUnescapedText(key, request_)) return absl::OkStatus();
+  if (!codec::internal::JoinsUnescapedText(key, request_)) return &*source;
   return WithReason(
       absl::InvalidArgumentError("A parameter has a /, which this query does not escape in its keys. Omit "
                                  "it, or have the query's author use daybook::Key and KeyPrefix."),
@@ -43,29 +46,29 @@ absl::Status CallerRows::CheckRead(std::string_view key, const Message& row) con
 }
 
 absl::StatusOr<bool> CallerRows::ReadOne(std::string_view key, Message& row) const {
-  DAYBOOK_RETURN_IF_ERROR(CheckRead(key, row));
+  DAYBOOK_ASSIGN_OR_RETURN(const Source* const source, SourceOf(key, row));
   if (key.empty() || key.starts_with('\0')) return false;  // the framework's own
-  if (!whole_.ok()) {
-    const auto partition = gates_.PartitionOf(route_.part->model, key);
-    DAYBOOK_RETURN_IF_ERROR(partition ? partitions_[partition->value()] : whole_);
+  if (!source->whole.ok()) {
+    const auto partition = gates_.PartitionOf(source->declared->model, key);
+    DAYBOOK_RETURN_IF_ERROR(partition ? source->partitions[partition->value()] : source->whole);
   }
   std::string bytes;
-  DAYBOOK_ASSIGN_OR_RETURN(const bool found, model_.AppendTo(key, bytes));
+  DAYBOOK_ASSIGN_OR_RETURN(const bool found, source->snapshot.AppendTo(key, bytes));
   DAYBOOK_RETURN_IF_ERROR(Count(bytes));
   if (!found) return false;
-  return Load(bytes, row);
+  return Load(*source, bytes, row);
 }
 
 absl::Status CallerRows::ReadRange(std::string_view begin, std::string_view end, Message& row, Visit visit) const {
-  DAYBOOK_RETURN_IF_ERROR(CheckRead(begin, row));
-  DAYBOOK_RETURN_IF_ERROR(whole_);
+  DAYBOOK_ASSIGN_OR_RETURN(const Source* const source, SourceOf(begin, row));
+  DAYBOOK_RETURN_IF_ERROR(source->whole);
   begin = std::max<std::string_view>(begin, "\1");
   if (!end.empty() && begin >= end) return absl::OkStatus();
-  for (const auto rows = model_.Scan(begin, end);;) {
+  for (const auto rows = source->snapshot.Scan(begin, end);;) {
     DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows->Next());
     if (!more) return absl::OkStatus();
     DAYBOOK_RETURN_IF_ERROR(Count(rows->value()));
-    DAYBOOK_ASSIGN_OR_RETURN(const bool is_readable, Load(rows->value(), row));
+    DAYBOOK_ASSIGN_OR_RETURN(const bool is_readable, Load(*source, rows->value(), row));
     if (is_readable && !visit(rows->key())) return absl::OkStatus();
   }
 }
@@ -78,10 +81,11 @@ absl::Status CallerRows::Count(std::string_view bytes) const {
                     "QUERY_TOO_LARGE");
 }
 
-absl::StatusOr<bool> CallerRows::Load(std::string_view bytes, Message& row) const {
+absl::StatusOr<bool> CallerRows::Load(const Source& source, std::string_view bytes, Message& row) const {
   const std::optional<std::string_view> own = codec::internal::RowBytesAs(row, bytes);
   if (!own) return false;
-  if (!row.ParseFromArray(own->data(), static_cast<int>(own->size()))) return UnreadableRow(route_.part->model, row);
+  if (!row.ParseFromArray(own->data(), static_cast<int>(own->size())))
+    return UnreadableRow(source.declared->model, row);
   return condition_.Admits(row);
 }
 

@@ -6,12 +6,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/api.h"
+#include "daybook/api/internal/grpc_command.h"
 #include "daybook/api/internal/pipeline_access.h"
 #include "daybook/api/internal/stored_rows.h"
 #include "daybook/app/internal/access/condition.h"
 #include "daybook/app/internal/conditions.h"
 #include "daybook/app/internal/model_check.h"
-#include "daybook/app/internal/path_template.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
@@ -28,8 +28,7 @@ namespace {
 
 // True if the row with a key shows the aggregate with this key, and nothing else.
 bool ShowsOneAggregate(const ViewPart& view) {
-  const PathTemplate path(view.path);
-  return view.kind == ViewPart::Kind::kOne && path.variables() == std::vector<std::string>{"id"};
+  return view.kind == ViewPart::Kind::kOne && view.KeyVariables() == std::vector<std::string>{"id"};
 }
 
 std::optional<Revision> RevisionOf(const Message& row) {
@@ -133,6 +132,19 @@ bool MayLackChanges(Engine& engine, const std::string& model, ExternalSnapshot e
   });
 }
 
+absl::Status NoSuchResource() { return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND"); }
+
+// Returns null if a repeated field has no such element.
+const Message* PartOf(const Message& row, const FieldDescriptor& field, const std::string& element_id) {
+  const google::protobuf::Reflection& reflection = *row.GetReflection();
+  if (!field.is_repeated()) return &reflection.GetMessage(row, &field);
+  for (int i = 0; i < reflection.FieldSize(row, &field); ++i) {
+    const Message& element = reflection.GetRepeatedMessage(row, &field, i);
+    if (TextOf(element, "id") == element_id) return &element;
+  }
+  return nullptr;
+}
+
 absl::StatusOr<ShownRow> ReadAllowedRow(const Api& api, const ViewRoute& route, const Condition& condition,
                                         const RowKey& key, const WithheldRows& withheld, ExternalSnapshot external) {
   const ViewPart& view = *route.part;
@@ -151,11 +163,34 @@ absl::StatusOr<ShownRow> ReadAllowedRow(const Api& api, const ViewRoute& route, 
   if (withheld.Has(key.text) || (key.parts.size() == 1 && withheld.Has(Key(key.text)))) return ErasuresMissing();
   if (!parked.ok() && ShowsOneAggregate(view)) return parked;
   DAYBOOK_RETURN_IF_ERROR(complete);
-  if (row.message == nullptr) return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
+  if (row.message == nullptr) return NoSuchResource();
   if (const auto revision = RevisionOf(*row.message)) {
     row.tag = TagOfRow(engine, view, key.text, *revision, VersionForTag(engine, stored));
   }
   return row;
+}
+
+absl::StatusOr<ShownRow> ReadWholeRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key,
+                                      ExternalSnapshot external) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Condition condition, Condition::Bind(route.required, caller));
+  const ViewPart& view = *route.part;
+  Engine& engine = api.engine;
+  const WithheldRows withheld(engine, view);
+  DAYBOOK_RETURN_IF_ERROR(withheld.CheckModel());
+  const auto read = [&] { return ReadAllowedRow(api, route, condition, key, withheld, external); };
+  const absl::Status whole = PipelineAccess(api.pipeline).CheckCaughtUp(view.model);
+  if (whole.ok()) return read();
+
+  ModelGates& gates = EngineCore::Of(engine).gates();
+  const std::optional<StreamId> stream = gates.StreamOf(view.model, key.text);
+  if (!stream || !gates.MayServeRows(whole)) return whole;
+  const bool is_state = external != nullptr || gates.HasStates(view.model);
+  if (!is_state && !ShowsOneAggregate(view)) return whole;
+  DAYBOOK_RETURN_IF_ERROR(gates.CheckRow(view.model, *stream));
+  absl::StatusOr<ShownRow> row = read();
+  // In any other projection, an unavailable partition could create a row that is missing.
+  if (is_state || (row.ok() && IsRevisionOf(engine, *stream, *row->message))) return row;
+  return whole;
 }
 
 }  // namespace
@@ -180,7 +215,7 @@ absl::Status CheckComplete(const Api& api, const ViewPart& view, const Condition
                            ExternalSnapshot external) {
   const Caller& caller = condition.caller();
   if (caller.accepts_partial_results) return absl::OkStatus();
-  if (view.kind == ViewPart::Kind::kList && WithheldRows(api.engine, view).size() > 0) return ErasuresMissing();
+  if (view.kind != ViewPart::Kind::kOne && WithheldRows(api.engine, view).size() > 0) return ErasuresMissing();
   if (api.engine.models().ParkedEvents(view.model) == 0 || ShowsOneAggregate(view)) return absl::OkStatus();
   const auto admits = [&](const Message& state) {
     return state.GetDescriptor() != view.type->GetDescriptor() || condition.Admits(state);
@@ -198,25 +233,13 @@ std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller&
 
 absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key,
                                  ExternalSnapshot external) {
-  DAYBOOK_ASSIGN_OR_RETURN(const Condition condition, Condition::Bind(route.required, caller));
-  const ViewPart& view = *route.part;
-  Engine& engine = api.engine;
-  const WithheldRows withheld(engine, view);
-  DAYBOOK_RETURN_IF_ERROR(withheld.CheckModel());
-  const auto read = [&] { return ReadAllowedRow(api, route, condition, key, withheld, external); };
-  const absl::Status whole = PipelineAccess(api.pipeline).CheckCaughtUp(view.model);
-  if (whole.ok()) return read();
-
-  ModelGates& gates = EngineCore::Of(engine).gates();
-  const std::optional<StreamId> stream = gates.StreamOf(view.model, key.text);
-  if (!stream || !gates.MayServeRows(whole)) return whole;
-  const bool is_state = external != nullptr || gates.HasStates(view.model);
-  if (!is_state && !ShowsOneAggregate(view)) return whole;
-  DAYBOOK_RETURN_IF_ERROR(gates.CheckRow(view.model, *stream));
-  absl::StatusOr<ShownRow> row = read();
-  // In any other projection, an unavailable partition could create a row that is missing.
-  if (is_state || (row.ok() && IsRevisionOf(engine, *stream, *row->message))) return row;
-  return whole;
+  absl::StatusOr<ShownRow> row = ReadWholeRow(api, route, caller, key, external);
+  if (!row.ok() || route.shown_field == nullptr) return row;
+  const Message* const part = PartOf(*row->message, *route.shown_field, key.element_id);
+  if (part == nullptr) return NoSuchResource();
+  std::unique_ptr<Message> shown(part->New());
+  shown->CopyFrom(*part);
+  return ShownRow{std::move(shown), std::move(row->tag)};
 }
 
 }  // namespace daybook::app::internal

@@ -42,9 +42,10 @@ absl::Status CheckComplete(const Api& api, const ViewPart& view, const Condition
 struct RowKey {
   std::string text;
   std::vector<std::pair<std::string, std::string>> parts;  // the path's variables and their values
+  std::string element_id = {};                             // of a view that shows an element of a repeated field
 };
 
-// A row as it is shown.
+// A row, or the part of it that its view shows.
 struct ShownRow {
   std::unique_ptr<Message> message;
   // Its ETag, made of the revision of the aggregate that it shows: the message's field `version`. "" if it has none.

@@ -10,7 +10,7 @@
 
 namespace daybook::app::internal {
 
-// The REST routes of a service: its own, /operations/{operation_id} and /openapi.json, which answers with `document`.
+// The REST routes of a service: its own, those of operations, and /openapi.json, which responds with `document`.
 std::vector<http::Router::Route> MakeRoutes(const std::shared_ptr<const Api>& api, std::string document);
 
 }  // namespace daybook::app::internal

@@ -1,15 +1,20 @@
 #include "daybook/api/internal/writes.h"
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/field_mask.pb.h>
 
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/pipeline_access.h"
+#include "daybook/app/internal/path_template.h"
 #include "daybook/base/reason.h"
+#include "daybook/codec/internal/update_mask.h"
 #include "daybook/codec/message_codec.h"
 #include "daybook/engine/internal/engine_core.h"
 
@@ -35,9 +40,39 @@ PipelineAccess::Submit SubmitCopies(const CommandPart& part, std::shared_ptr<con
       };
 }
 
+// Replaces an empty mask and "*" with paths (AIP-134). The fields that select the resource are never updated. A change
+// then has one mask, and so one fingerprint, in every protocol.
+void CompleteUpdateMask(const CommandPart& part, Message& command) {
+  const google::protobuf::FieldDescriptor* const mask = PatchMaskOf(part);
+  if (mask == nullptr) return;
+  std::vector<std::string> paths = codec::internal::MaskedPaths(command, *mask);
+  if (paths.size() == 1 && paths.front() == "*") {
+    paths.clear();
+    const google::protobuf::Descriptor& type = *command.GetDescriptor();
+    for (int i = 0; i < type.field_count(); ++i) {
+      if (type.field(i) != mask) paths.emplace_back(type.field(i)->name());
+    }
+    std::ranges::sort(paths);
+  }
+  const PathTemplate route(part.path.empty() ? "/{id}" : part.path);
+  for (const std::string& variable : route.variables()) {
+    if (command.GetDescriptor()->FindFieldByName(variable) != nullptr) std::erase(paths, variable);
+  }
+  static_cast<google::protobuf::FieldMask*>(command.GetReflection()->MutableMessage(&command, mask))
+      ->mutable_paths()
+      ->Assign(paths.begin(), paths.end());
+}
+
 }  // namespace
 
+const google::protobuf::FieldDescriptor* PatchMaskOf(const CommandPart& part) {
+  const bool is_embedded_call = part.path.empty();
+  if (part.method != http::Method::kPatch && !is_embedded_call) return nullptr;
+  return codec::internal::UpdateMaskOf(*part.type->GetDescriptor());
+}
+
 void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&& request, WriteHandler done) {
+  CompleteUpdateMask(*request.part, *request.command);
   absl::StatusOr<StateGuard> guard =
       PipelineAccess(pipeline).GuardOf(caller, request.part->category, *request.command, request.id);
   if (!guard.ok()) return done(guard.status());

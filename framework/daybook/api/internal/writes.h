@@ -23,6 +23,9 @@ struct WriteRequest {
   std::string ambiguous = {};  // CommandRoute::AmbiguousVariable: the aggregate must exist already
 };
 
+// Returns the command's field `update_mask` if Daybook fills it: in a PATCH, and in a call of an embedded app.
+const google::protobuf::FieldDescriptor* PatchMaskOf(const CommandPart& part);
+
 // Fails like Pipeline::Execute, or with BAD_PARAMETER for a new aggregate with an ambiguous key.
 void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&& request, WriteHandler done);
 

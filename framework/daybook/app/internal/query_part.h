@@ -24,6 +24,14 @@ struct QueryPart {
   using Result = absl::StatusOr<std::unique_ptr<Message>>;
   using Reply = QueryReply<std::unique_ptr<Message>>;
 
+  struct Source {
+    std::string model;
+    codec::internal::RowTypes rows;
+  };
+
+  // Returns the query as it applies to each of its read models: first `model`, and then `more_sources`.
+  std::vector<QueryPart> PerSource() const;
+
   std::string path;
   std::string model;
   const Message* request;               // the default instance
@@ -35,6 +43,7 @@ struct QueryPart {
   bool is_shared = false;
   std::vector<rules::CallerRule> caller_rules = {};
   bool is_unprotected = false;
+  std::vector<Source> more_sources = {};
 };
 
 template <class Response>

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <iterator>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/app/internal/conditions.h"
+#include "daybook/app/internal/path_template.h"
 #include "daybook/app/internal/schemas/model_records.h"
 #include "daybook/base/status.h"
 #include "daybook/projection/internal/model_tables.h"
@@ -14,6 +16,33 @@ namespace daybook::app::internal {
 bool ServiceParts::DeclaresLists() const {
   return std::any_of(views.begin(), views.end(),
                      [](const ViewPart& view) { return view.kind == ViewPart::Kind::kList; });
+}
+
+std::vector<QueryPart> QueryPart::PerSource() const {
+  std::vector<QueryPart> parts(1 + more_sources.size(), *this);
+  for (std::size_t i = 0; i < more_sources.size(); ++i) {
+    parts[i + 1].model = more_sources[i].model;
+    parts[i + 1].rows = more_sources[i].rows;
+  }
+  return parts;
+}
+
+std::vector<QueryPart> ServiceParts::QueriesPerSource() const {
+  std::vector<QueryPart> all;
+  for (const QueryPart& query : queries) std::ranges::move(query.PerSource(), std::back_inserter(all));
+  return all;
+}
+
+const google::protobuf::FieldDescriptor* ViewPart::ShownField() const {
+  return shown_field.empty() ? nullptr : type->GetDescriptor()->FindFieldByName(shown_field);
+}
+
+std::vector<std::string> ViewPart::KeyVariables() const {
+  if (kind == Kind::kTotals) return {};
+  std::vector<std::string> variables = PathTemplate(path).variables();
+  const auto* const shown = ShownField();
+  if (shown != nullptr && shown->is_repeated() && !variables.empty()) variables.pop_back();
+  return variables;
 }
 
 std::string ServiceParts::FirstVersionOf(std::string model) const {

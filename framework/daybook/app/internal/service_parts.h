@@ -190,6 +190,7 @@ struct CommandPart {
   std::vector<std::string> roles = {};
   std::vector<rules::CallerRule> caller_rules = {};
   bool is_unprotected = false;
+  bool requires_if_match = false;
 };
 
 struct ModelPart {
@@ -207,7 +208,13 @@ struct ModelPart {
 };
 
 struct ViewPart {
-  enum class Kind { kOne, kList };
+  enum class Kind { kOne, kList, kTotals };
+
+  // Returns the field that App::Showing names, or null.
+  const google::protobuf::FieldDescriptor* ShownField() const;
+  // Returns the path's variables that make the rows' keys.
+  std::vector<std::string> KeyVariables() const;
+
   Kind kind;
   std::string path;
   std::string model;
@@ -220,6 +227,9 @@ struct ViewPart {
   std::vector<rules::CallerRule> caller_rules = {};
   bool is_unprotected = false;
   std::optional<std::size_t> total_max = {};  // nullopt = the pages have no total
+  std::string shown_field = {};               // "" = responses have the whole row
+  std::vector<totals::Group> groups = {};
+  std::vector<std::string> summed = {};
 };
 
 // Decodes a stored event into the events that it stands for today.
@@ -238,10 +248,13 @@ EventDecoder EventDecoderOf(const codec::Upcasters& upcasters) {
   };
 }
 
+// A route that reads an aggregate's past from the log.
 struct HistoryPart {
+  enum class Kind { kEvents, kState };
+  Kind kind;
   std::string path;
   std::string category;
-  EventDecoder (*decoder_of)(const codec::Upcasters&);
+  EventDecoder (*decoder_of)(const codec::Upcasters&) = nullptr;  // only for kEvents
   std::vector<std::string> roles = {};
   std::vector<rules::CallerRule> caller_rules = {};
   bool is_unprotected = false;
@@ -310,6 +323,7 @@ struct ServiceParts {
   std::vector<std::string> replaced_models;  // of earlier releases: their tables are removed
   std::string owner_field;                   // "" = not declared
   std::vector<std::string> shared_categories;
+  std::string operations_path = "/operations";
   enum class Route { kNone, kCommand, kView, kHistory, kQuery };
   Route last_route = Route::kNone;  // the kind of the most recently declared route
   bool follows_route = false;       // no aggregate, read model or extension was added since
@@ -331,6 +345,8 @@ struct ServiceParts {
   std::string FirstVersionOf(std::string model) const;
   bool DeclaresRoutes() const { return !commands.empty() || !views.empty() || !histories.empty() || !queries.empty(); }
   bool DeclaresLists() const;
+  // Returns each query once for each of its read models.
+  std::vector<QueryPart> QueriesPerSource() const;
 };
 
 // Returns everything that the app has declared.

@@ -43,7 +43,22 @@ TEST_F(EventHistoryTest, PagesHaveTheEventsWithTheirMetadata) {
   for (const std::string& query : {"cursor=" + CursorOf(first), std::string("limit=201"), std::string("name=x")}) {
     EXPECT_EQ(Get("/accounts/b/history?" + query).status, 400) << query;
   }
-  EXPECT_THAT(Get("/openapi.json").body, HasSubstr(R"("enum":["access_test.v1.Opened",)"));
+}
+
+TEST_F(EventHistoryTest, OpenApiTellsTheItemsApartByTheirType) {
+  Start(HistoryApp());
+  const boost::json::value api = boost::json::parse(Get("/openapi.json").body);
+  const boost::json::value& items = api.at("paths")
+                                        .at("/accounts/{id}/history")
+                                        .at_pointer("/get/responses/200/content/application~1json/schema")
+                                        .at_pointer("/properties/items/items");
+  EXPECT_EQ(items.at("oneOf").as_array().size(), 3U);
+  EXPECT_EQ(items.at_pointer("/discriminator/propertyName"), "type");
+  const std::string reference(items.at_pointer("/discriminator/mapping/access_test.v1.Enabled").as_string());
+  const boost::json::value& enabled = api.at_pointer(reference.substr(1));
+  EXPECT_EQ(boost::json::serialize(enabled.at_pointer("/properties/type/enum")), R"(["access_test.v1.Enabled"])");
+  EXPECT_EQ(enabled.at_pointer("/properties/event/$ref"), "#/components/schemas/access_test.v1.Enabled");
+  EXPECT_EQ(enabled.at("required").as_array().size(), enabled.at("properties").as_object().size());
 }
 
 TEST_F(EventHistoryTest, AnEventFromAnotherSystemHasTwoTimes) {
@@ -137,7 +152,7 @@ TEST_F(EventHistoryTest, GrpcServesTheSamePages) {
 }
 
 TEST_F(EventHistoryTest, ARouteThatCannotWorkIsRefused) {
-  EXPECT_THAT(Refusal(BasicApp().History<Account>("/history")), HasSubstr("a history's path has {id}"));
+  EXPECT_THAT(Refusal(BasicApp().History<Account>("/history")), HasSubstr("its path needs {id}"));
   EXPECT_THAT(Refusal(NewApp().History<Account>("/accounts/{id}/history")), HasSubstr("add its aggregate first"));
 }
 

@@ -1,10 +1,12 @@
-// Compares random filters, sorts, searches, totals and paging with a naive model, while rows change.
+// Compares random filters, sorts, searches, totals by group and paging with a naive model, while rows change.
 // --gtest_random_seed repeats a run.
 //
 // The model shares no code with the service. It knows each value by its rank in a table that is written in order.
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <random>
@@ -39,6 +41,10 @@ struct ModelField {
   std::vector<ModelValue> values;
 };
 
+constexpr std::size_t kTitleField = 0;
+constexpr std::size_t kStartField = 1;
+constexpr std::size_t kSeatsField = 2;
+constexpr std::size_t kPriceField = 3;
 constexpr std::size_t kTenantField = 5;
 const std::vector<ModelField>& ModelFields() {
   static const std::vector<ModelField> fields = {
@@ -107,6 +113,18 @@ struct ModelRequest {
   }
 };
 
+struct ModelTotal {
+  // Unlike the service, the model rounds after each addition.
+  bool Matches(const boost::json::value& item) const {
+    return item.at("count") == count && item.at("seats") == seats &&
+           std::abs(item.at("price").to_number<double>() - price) <= std::abs(price) * 1e-9 + 1e-290;
+  }
+
+  std::int64_t count = 0;
+  std::int64_t seats = 0;
+  double price = 0;
+};
+
 class ListModelTest : public CoursesTest {
  protected:
   // Returns the first difference; "" if there is none.
@@ -117,13 +135,15 @@ class ListModelTest : public CoursesTest {
       for (const ModelOrder& order : orders_) app.SortedBy(ModelTextOf(order));
       return app;
     };
+    app.Totals<Courses>("/totals").By("title", totals::Month("starts_at")).Sum("seats", "price");
     declare("/courses").IndexedBy("topics");
     Start(declare("/campuses/{campus}/courses").IndexedBy("rooms", "seats"));
     ids_ = rows;
     Change(2 * rows);
     for (int i = 0; i < requests; ++i) {
-      const ModelRequest request = RandomRequest();
-      const std::string difference = ComparePages(request);
+      const bool is_totals = i % 5 == 4;
+      const ModelRequest request = is_totals ? RandomTotalsRequest() : RandomRequest();
+      const std::string difference = is_totals ? CompareTotals(request) : ComparePages(request);
       if (!difference.empty())
         return absl::StrCat("seed ", seed_, ", ", request.target, " as ", request.tenants, ": ", difference);
     }
@@ -174,6 +194,31 @@ class ListModelTest : public CoursesTest {
       request.Add(ModelFields()[field].name, value->text);
     }
     request.Require(field, [=](const ModelValue* value) { return std::ranges::count(wanted, value) > 0; });
+  }
+
+  void AddExclusion(std::size_t field, ModelRequest& request) {
+    ModelValues unwanted(1 + Below(2));
+    for (const ModelValue*& value : unwanted) {
+      value = AnyValueOf(ModelFields()[field]);
+      request.Add(ModelFields()[field].name + ".ne", value->text);
+    }
+    request.filters.emplace_back(
+        [=](const ModelRow& row) { return std::ranges::find_first_of(row[field], unwanted) == row[field].end(); });
+  }
+
+  void AddEmptiness(std::size_t field, ModelRequest& request) {
+    const bool wanted = Below(2) == 0;
+    request.Add(ModelFields()[field].name + ".empty", wanted ? "true" : "false");
+    const bool zero_is_empty = ModelFields()[field].kind == ModelField::kRequired;
+    request.filters.emplace_back([=](const ModelRow& row) {
+      return (row[field].empty() || (zero_is_empty && row[field].front()->text == "0")) == wanted;
+    });
+  }
+
+  void RestrictCaller(ModelRequest& request) {
+    request.tenants = std::array{"acme", "tiny", "ACME,acme2", "acme,nobody,tiny", "nobody"}[Below(5)];
+    const std::set<std::string> tenants = absl::StrSplit(request.tenants, ',');
+    request.Require(kTenantField, [=](const ModelValue* value) { return tenants.contains(value->text); });
   }
 
   void AddRange(std::size_t field, ModelRequest& request) {
@@ -228,11 +273,7 @@ class ListModelTest : public CoursesTest {
     request.limit = 1 + ids_ / 100 + Below(std::min<std::size_t>(150, ids_ / 4));
     request.target =
         absl::StrCat(request.prefix.empty() ? "/" : "/campuses/", request.prefix, "courses?limit=", request.limit);
-    if (Below(2) == 0) {
-      request.tenants = std::array{"acme", "tiny", "ACME,acme2", "acme,nobody,tiny", "nobody"}[Below(5)];
-      const std::set<std::string> tenants = absl::StrSplit(request.tenants, ',');
-      request.Require(kTenantField, [=](const ModelValue* value) { return tenants.contains(value->text); });
-    }
+    if (Below(2) == 0) RestrictCaller(request);
     if (Below(3) > 0) {
       request.order = orders_[Below(orders_.size())];
       const int direction = Below(2) == 0 ? 1 : -1;
@@ -243,9 +284,60 @@ class ListModelTest : public CoursesTest {
       const bool is_sorted = std::ranges::count(request.order, field, &ModelOrder::value_type::first) > 0;
       if (Below(is_sorted ? 4 : 12) == 0) AddValues(field, request);
       if (Below(is_sorted ? 3 : 12) == 0) AddRange(field, request);
+      if (Below(16) == 0) AddExclusion(field, request);
+      if (Below(24) == 0) AddEmptiness(field, request);
     }
     if (Below(3) == 0) AddSearch(request);
     return request;
+  }
+
+  ModelRequest RandomTotalsRequest() {
+    ModelRequest request;
+    request.target = absl::StrCat("/totals?limit=", 1 + Below(20));
+    if (Below(2) == 0) RestrictCaller(request);
+    if (Below(4) == 0) AddValues(kTenantField, request);
+    if (Below(4) == 0) AddValues(kTitleField, request);
+    if (Below(4) == 0) AddRange(kTitleField, request);
+    if (Below(4) == 0) AddExclusion(kTitleField, request);
+    if (Below(4) == 0) AddEmptiness(kStartField, request);
+    if (Below(4) == 0) {
+      request.Add("starts_at.gte", "2026-11-01T00:00:00Z");
+      request.Require(kStartField, [](const ModelValue* value) { return value->rank >= 3; });
+    }
+    return request;
+  }
+
+  std::map<std::string, ModelTotal> ExpectedTotals(const ModelRequest& request) const {
+    static constexpr std::array kMonths = {"1969-12", "1970-01", "2026-10", "2026-11", "2026-11"};
+    std::map<std::string, ModelTotal> totals;
+    for (const auto& [key, row] : rows_) {
+      if (!std::ranges::all_of(request.filters, [&values = row](const auto& filter) { return filter(values); }))
+        continue;
+      const char* const month = row[kStartField].empty() ? "" : kMonths.at(row[kStartField].front()->rank);
+      ModelTotal& total = totals[row[kTitleField].front()->text + month];
+      ++total.count;
+      total.seats += std::stoll(row[kSeatsField].front()->text);
+      for (const ModelValue* const price : row[kPriceField]) total.price += std::stod(price->text);
+    }
+    return totals;
+  }
+
+  std::string CompareTotals(const ModelRequest& request) {
+    std::map<std::string, ModelTotal> expected = ExpectedTotals(request);
+    std::string cursor;
+    do {
+      const Reply page = Get(request.target + "&cursor=" + cursor, As(request.tenants));
+      if (page.status != 200) return page.body;
+      const boost::json::value body = boost::json::parse(page.body);
+      for (const boost::json::value& item : body.at("items").as_array()) {
+        const boost::json::string* const month = item.at("starts_at").if_string();
+        const auto found = expected.extract(std::string(item.at("title").as_string()) +
+                                            (month == nullptr ? "" : std::string(*month).substr(0, 7)));
+        if (!found || !found.mapped().Matches(item)) return "unexpected total " + boost::json::serialize(item);
+      }
+      cursor = CursorOf(page);
+    } while (!cursor.empty());
+    return expected.empty() ? "" : "missing group " + expected.begin()->first;
   }
 
   std::set<ModelPosition> Expected(const ModelRequest& request, const ModelPosition& after) const {
@@ -308,6 +400,11 @@ TEST_F(ListModelTest, GoesRedWhenOldCopiesOfRowsStay) {
   const testing::SeededBug bug("copies_stay");
   UseFewOrders();
   EXPECT_THAT(Compare(80, 500), HasSubstr("courses?limit="));
+}
+
+TEST_F(ListModelTest, GoesRedWhenOldRowsStayInTheTotals) {
+  const testing::SeededBug bug("totals_stay");
+  EXPECT_THAT(Compare(80, 500), HasSubstr("/totals?limit="));
 }
 
 TEST_F(ListModelTest, MoreRowsThanAPageReads) {

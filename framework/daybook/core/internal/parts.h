@@ -128,7 +128,7 @@ class Parts {
   using RulesFunction = const CommandRules* (*)(const google::protobuf::Message& command);
 
   // `rules_of` is codec::internal::RulesOf, which core/ cannot link.
-  explicit Parts(RulesFunction rules_of = nullptr) : rules_of_(rules_of) {}
+  explicit Parts(RulesFunction rules_of) : rules_of_(rules_of) {}
   virtual ~Parts() = default;
 
   // Begins a command. `lead` outlives its decision. `placement` is the lead's, or null if there is only one partition.
@@ -149,11 +149,9 @@ class Parts {
   template <class A, class C>
   Decision<typename A::Event> Decide(const typename A::State& state, const C& command, const Context& context) const {
     if constexpr (std::is_convertible_v<const C*, const google::protobuf::Message*>) {
-      if (rules_of_ != nullptr) {
-        static const CommandRules* const rules = rules_of_(command);
-        if (rules != nullptr) {
-          if (std::optional<Reject> rejection = rules->Check(command)) return *std::move(rejection);
-        }
+      static const CommandRules* const rules = rules_of_(command);
+      if (rules != nullptr) {
+        if (std::optional<Reject> rejection = rules->Check(command)) return *std::move(rejection);
       }
     }
     return A::Decide(state, command, context);

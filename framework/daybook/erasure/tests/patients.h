@@ -89,6 +89,7 @@ App PatientApp(codec::Upcasters upcasters = {}) {
   app.template Command<A, pb::Discharge>(http::Method::kDelete, "/patients/{id}/stay");
   app.template View<Model, pb::PatientRow>("/patients/{id}");
   app.template History<A>("/patients/{id}/history");
+  app.template StateAt<A>("/patients/{id}/state");
   return app;
 }
 

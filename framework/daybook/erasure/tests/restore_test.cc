@@ -60,13 +60,15 @@ TEST_F(RestoreTest, WhatALostErasureMayAffectIsWithheldUntilItIsRepeated) {
   app.With(subscriptions::Serve()).With(std::make_unique<OwnRoute>());
   ASSERT_EQ(TryStart(std::move(app)), absl::OkStatus());
   // Any row of this read model could have come from the stream.
-  for (const char* const target : {"/patients/a", "/patients/b", "/patients/a/history", "/names/a"}) {
+  for (const char* const target :
+       {"/patients/a", "/patients/b", "/patients/a/history", "/patients/a/state", "/names/a"}) {
     EXPECT_THAT(Api("GET", target).body, HasSubstr("erasures-missing")) << target;
   }
   for (const std::string& shown :
        {Api("GET", "/events").body, Admin("GET", "/console/events").body, Api("GET", "/names/b").body, History("b")}) {
     EXPECT_THAT(shown, ::testing::AllOf(HasSubstr("Bea"), ::testing::Not(HasSubstr(kName))));
   }
+  EXPECT_THAT(Admin("GET", "/state?stream=patient/a").body, ::testing::Not(HasSubstr(kName)));
   EXPECT_THAT(Api("DELETE", "/patients/a/stay").body, ::testing::Not(HasSubstr(kName)));
   EXPECT_THAT(Admin("GET", "/readyz").body, HasSubstr("Send their erasing commands again"));
   EXPECT_THAT(Report().missing_streams(), ElementsAre("patient/a"));

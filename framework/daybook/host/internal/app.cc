@@ -54,16 +54,6 @@ app::EngineOptions EngineOptionsOf(const app::Settings& settings) {
   return options;
 }
 
-// Returns the most recently declared route if it is a list. Otherwise records that `call` is a mistake.
-app::internal::ViewPart* LastList(app::internal::ServiceParts& parts, const std::string& call) {
-  if (parts.last_route == app::internal::ServiceParts::Route::kView &&
-      parts.views.back().kind == app::internal::ViewPart::Kind::kList) {
-    return &parts.views.back();
-  }
-  parts.mistake.Update(absl::InvalidArgumentError(absl::StrCat("App::", call, " must follow a List")));
-  return nullptr;
-}
-
 // Starts a service as parts of a host. It must outlive them.
 struct Assembly {
   absl::Status Start();
@@ -274,18 +264,6 @@ void App::AddExternalModel(app::internal::ModelPart model) {
   }
   parts_.models.push_back(std::move(model));
   parts_.follows_route = false;
-}
-
-void App::AddListFields(std::string_view method, std::vector<std::string> app::internal::ViewPart::* declared,
-                        const std::vector<std::string_view>& fields) {
-  if (auto* const list = LastList(parts_, absl::StrCat(ToAbsl(method), "(\"", ToAbsl(fields.front()), "\")"))) {
-    for (const std::string_view field : fields) (list->*declared).emplace_back(field);
-  }
-}
-
-App& App::WithTotal(std::size_t rows_max) {
-  if (auto* const list = LastList(parts_, "WithTotal")) list->total_max = rows_max;
-  return *this;
 }
 
 App& App::Authenticate(app::Authentication authentication) {

@@ -13,6 +13,7 @@
 #include "daybook/admin/internal/upcast_page.h"
 #include "daybook/api/internal/api.h"
 #include "daybook/api/internal/grpc_api.h"
+#include "daybook/api/internal/live_reads.h"
 #include "daybook/api/internal/openapi.h"
 #include "daybook/api/internal/rest_api.h"
 #include "daybook/app/internal/host_access.h"
@@ -101,13 +102,17 @@ void ExposeStalledProcesses(const ServiceParts& parts, Engine& engine, Host& hos
 absl::Status AddDeclaredRoutes(const AppInfo& info, const ServiceParts& parts, Engine& engine,
                                const absl::Status& write_refusal, Routes& routes, Host& host) {
   if (!parts.DeclaresRoutes()) return absl::OkStatus();
-  LongReads* long_reads = nullptr;
+  ReadThreads threads;
   if (!parts.histories.empty() || !parts.queries.empty()) {
-    long_reads = &host.Keep(std::make_unique<LongReads>());
-    host.AtStop([long_reads] { long_reads->End(); });
+    threads.long_reads = &host.Keep(std::make_unique<LongReads>());
+    host.AtStop([threads] { threads.long_reads->End(); });
+  }
+  if (!parts.views.empty()) {
+    threads.live_reads = &host.Keep(std::make_unique<LiveReads>(parts, engine));
+    host.BeforeStop([threads] { threads.live_reads->End(); });
   }
   DAYBOOK_ASSIGN_OR_RETURN(const auto api,
-                           Api::Make(info.name, parts, engine, routes.admission, write_refusal, long_reads));
+                           Api::Make(info.name, parts, engine, routes.admission, write_refusal, threads));
   DAYBOOK_ASSIGN_OR_RETURN(std::string document, DescribeApi(*api, info.about, info.version, routes.openapi_paths));
   for (http::Router::Route& route : MakeRoutes(api, std::move(document))) {
     routes.rest.Add(route.method, route.path_template, std::move(route.handler), route.options);

@@ -85,7 +85,7 @@ struct EmbeddedApp::Impl {
   absl::StatusOr<app::internal::PublicAddresses> Serve(app::Engine& engine, app::internal::Routes routes) {
     DAYBOOK_RETURN_IF_ERROR(routes.rest.status());
     DAYBOOK_ASSIGN_OR_RETURN(
-        api, app::internal::Api::Make(info.name, parts, engine, routes.admission, absl::OkStatus(), nullptr));
+        api, app::internal::Api::Make(info.name, parts, engine, routes.admission, absl::OkStatus(), {}));
     services = std::move(routes.grpc);
     DAYBOOK_RETURN_IF_ERROR(app::internal::RequireAuthentication(routes.edges->admission, services, host));
     edges.admission = routes.edges->admission;

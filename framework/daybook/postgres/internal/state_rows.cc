@@ -37,19 +37,20 @@ absl::StatusOr<const app::internal::AggregatePart*> StateRows::ShownBy(const app
   const Definition::Input& input = definition.inputs.front();
   const auto aggregate = std::ranges::find(parts.aggregates, input.category, &app::internal::AggregatePart::category);
   const auto needs_more = [&](const app::internal::ViewPart& view) {
-    return view.model == name && (view.type != aggregate->fold.empty || !view.sorted.empty() || !view.searched.empty());
+    return view.model == name && (view.type != aggregate->fold.empty || !view.sorted.empty() ||
+                                  !view.searched.empty() || view.kind == app::internal::ViewPart::Kind::kTotals);
   };
   const auto reads_rows = [&](const auto& query) { return query.model == name && query.read != nullptr; };
   const auto is_version = [&](const auto& version) { return version.newer == name || version.older == name; };
   if (definition.inputs.size() == 1 && input.has_table && aggregate != parts.aggregates.end() &&
-      std::ranges::none_of(parts.views, needs_more) && std::ranges::none_of(parts.queries, reads_rows) &&
+      std::ranges::none_of(parts.views, needs_more) && std::ranges::none_of(parts.QueriesPerSource(), reads_rows) &&
       std::ranges::none_of(parts.versions, is_version)) {
     return &*aggregate;
   }
   return absl::InvalidArgumentError(
       absl::StrCat("PostgreSQL cannot take the place of the embedded read model ", name,
-                   ": that needs the States of one aggregate, without SortedBy, SearchedBy, Replaces and synchronous "
-                   "queries. Give the two read models different names"));
+                   ": that needs the States of one aggregate, without SortedBy, SearchedBy, Totals, Replaces and "
+                   "synchronous queries. Give the two read models different names"));
 }
 
 absl::StatusOr<std::vector<StateRows::Row>> StateRows::From(std::string_view begin, std::size_t limit) const {

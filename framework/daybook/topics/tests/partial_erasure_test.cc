@@ -64,8 +64,10 @@ TEST_F(PartialErasureTest, OneSweepRemovesTwoErasuresOfEachStreamFromAllInstance
   AdmitAll();
   ForgetAll();
   for (int i = 0; i < kPatients; ++i) {
-    EXPECT_THAT(Api("a", "GET", absl::StrCat("/patients/", i, "/history")),
-                AllOf(HasSubstr("east"), Not(HasSubstr(erasure::kName))));
+    for (const char* const route : {"/history", "/state?revision=1"}) {
+      EXPECT_THAT(Api("a", "GET", absl::StrCat("/patients/", i, route)),
+                  AllOf(HasSubstr("east"), Not(HasSubstr(erasure::kName))));
+    }
   }
   ASSERT_THAT(Traces(), Not(IsEmpty()));
   SweepAll("b");

@@ -144,7 +144,7 @@ App WithRolesIndexesAndHistory() {
     EXPECT_TRUE(rows.ScanPrefix<pb::Parcel>("", keep).ok());
     return last;
   });
-  declared.History<ParcelAggregate>("/parcels/{id}/history");
+  declared.History<ParcelAggregate>("/parcels/{id}/history").StateAt<ParcelAggregate>("/parcels/{id}/state");
   return declared;
 }
 
@@ -162,11 +162,14 @@ TEST_F(QueryRoleTest, RolesIndexesAndHistoriesWorkOnReplicasAndInQueryServices) 
   const std::string path(created.Header("Location"));
   const Headers fresh = As("ACME", {{"Consistency-Token", std::string(created.Header("Consistency-Token"))}});
   EXPECT_EQ(follower->Send("GET", path + "/history", fresh).status, 503);
+  EXPECT_EQ(follower->Send("GET", path + "/state", fresh).status, 503);
   slow.is_paused = false;
   for (const Node* const node : std::vector<const Node*>{follower.get(), &query}) {
     ASSERT_TRUE(Shows(*node, created));
     EXPECT_THAT(node->Send("GET", path + "/history", fresh).body, HasSubstr("daybook_test.v1.Sent"));
     EXPECT_EQ(node->Get(path + "/history", "OTHER").status, 403);
+    EXPECT_EQ(node->Send("GET", path + "/state?at=2999-01-01T00:00:00Z", fresh).Header("Revision"), "1");
+    EXPECT_EQ(node->Get(path + "/state", "OTHER").status, 403);
     for (const char* const target : {"/parcels?to=Riga", "/parcels?sort=-to&to.gte=m", "/parcels?q=rig", "/last"}) {
       EXPECT_THAT(node->Send("GET", target, fresh).body, HasSubstr(StringIn(created, "id")));
       EXPECT_THAT(node->Get(target, "OTHER").body, ::testing::Not(HasSubstr("Riga")));
@@ -184,6 +187,7 @@ TEST_F(QueryRoleTest, WithoutTheCommandSideItRefusesHistories) {
   const Reply refused = query.Get("/parcels/1/history");
   EXPECT_EQ(refused.status, 501);
   EXPECT_THAT(refused.body, HasSubstr("--writes_address"));
+  EXPECT_EQ(query.Get("/parcels/1/state").status, 501);
 }
 
 TEST_F(QueryRoleTest, ItRestartsAndServesReadsWhileTheCommandSideIsDown) {

@@ -130,6 +130,22 @@ std::vector<std::string> ExactValuesOf(const Message& message, const FieldDescri
   return values;
 }
 
+bool HasAnyValue(const Message& message, const FieldDescriptor& field, const std::set<std::string>& exact) {
+  if (field.has_presence() && !message.GetReflection()->HasField(message, &field)) return false;
+  const int count = field.is_repeated() ? message.GetReflection()->FieldSize(message, &field) : 1;
+  for (int i = 0; i < count; ++i) {
+    if (exact.contains(ExactValueAt(message, field, i))) return true;
+  }
+  return false;
+}
+
+bool IsEmptyField(const Message& message, const FieldDescriptor& field) {
+  const google::protobuf::Reflection& reflection = *message.GetReflection();
+  if (field.is_repeated()) return reflection.FieldSize(message, &field) == 0;
+  if (field.cpp_type() == FieldDescriptor::CPPTYPE_STRING) return reflection.GetString(message, &field).empty();
+  return !reflection.HasField(message, &field);
+}
+
 std::string SortKeyOfValue(const std::string& exact, const FieldDescriptor& field, SortDirection direction) {
   std::string ordered = OrderedValue(field, exact);
   if (direction == SortDirection::kDescending) {

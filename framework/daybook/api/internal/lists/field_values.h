@@ -5,6 +5,7 @@
 #include <google/protobuf/message.h>
 
 #include <cstddef>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +30,12 @@ absl::Status SetFromParameter(const FieldDescriptor& field, std::string_view par
 
 // Returns the field's value or elements as bytes that are equal only for equal values; nothing if it is absent.
 std::vector<std::string> ExactValuesOf(const Message& message, const FieldDescriptor& field);
+
+// Returns whether ExactValuesOf has any of these values.
+bool HasAnyValue(const Message& message, const FieldDescriptor& field, const std::set<std::string>& exact);
+// Returns whether the field is absent, has no elements, or is an empty text. A field that cannot be absent is also
+// empty if it is zero or false, because protobuf does not tell that from unset.
+bool IsEmptyField(const Message& message, const FieldDescriptor& field);
 
 enum class SortDirection { kAscending, kDescending };
 

@@ -18,7 +18,10 @@ namespace {
 std::string ListParameterOf(const google::protobuf::Descriptor& row, std::string name) {
   const std::size_t separator = name.rfind('_');
   if (separator == std::string::npos || row.FindFieldByName(name) != nullptr) return name;
-  if (std::ranges::count(kRangeOperators, name.substr(separator + 1)) > 0) name[separator] = '.';
+  const std::string suffix = name.substr(separator + 1);
+  if (std::ranges::count(kRangeOperators, suffix) > 0 || suffix == kNotEqualOperator || suffix == kEmptyOperator) {
+    name[separator] = '.';
+  }
   return name;
 }
 
@@ -38,7 +41,9 @@ std::vector<std::string> ParameterValuesOf(const Message& request, const FieldDe
 // A list that declares no sort or search ignores repeated fields that are not filters, as its clients may send them.
 bool IsIgnoredField(const ListFields& list, const FieldDescriptor& field) {
   if (!field.is_repeated() || !list.orders.empty() || !list.searched.empty()) return false;
-  return !TakesParameter(field) || list.type->GetDescriptor()->FindFieldByName(field.name()) == nullptr;
+  const google::protobuf::Descriptor& row = *list.type->GetDescriptor();
+  const std::string parameter = ListParameterOf(row, std::string(field.name()));
+  return !TakesParameter(field) || row.FindFieldByName(parameter.substr(0, parameter.find('.'))) == nullptr;
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "daybook/api/internal/lists/text_folding.h"
@@ -19,28 +20,32 @@ namespace {
 constexpr std::size_t kFilterValuesMax = 100;
 constexpr std::size_t kSearchWordsMax = 256;
 
-absl::Status AddFilterValue(const FieldDescriptor& field, const std::string& text, ListCriteria& criteria) {
-  if (!TakesParameter(field)) return BadParameter(field.name(), "the rows cannot be filtered by this field.");
-  const std::unique_ptr<Message> example(criteria.list->type->New());
-  DAYBOOK_RETURN_IF_ERROR(SetFromParameter(field, field.name(), text, *example));
-  ListCriteria::Values& values = criteria.values[&field];
+absl::Status AddFilterValue(const FieldDescriptor& field, const std::string& name, const std::string& text,
+                            const ListFields& list, ListCriteria::Values& values) {
+  if (!TakesParameter(field)) return BadParameter(name, "a nested message has only the filter .empty.");
+  const std::unique_ptr<Message> example(list.type->New());
+  DAYBOOK_RETURN_IF_ERROR(SetFromParameter(field, name, text, *example));
   const bool is_new = values.exact.insert(ExactValuesOf(*example, field).front()).second;
-  if (is_new && criteria.list->IsIndexed(&field)) values.terms.push_back(TermOf(field, *example));
+  if (is_new && list.IsIndexed(&field)) values.terms.push_back(TermOf(field, *example));
   if (values.exact.size() <= kFilterValuesMax) return absl::OkStatus();
-  return BadParameter(field.name(), absl::StrCat("expected at most ", kFilterValuesMax, " values."));
+  return BadParameter(name, absl::StrCat("expected at most ", kFilterValuesMax, " values."));
 }
 
-absl::Status AddRangeBound(const std::string& name, const std::string& text, ListCriteria& criteria) {
-  const std::size_t dot = name.find('.');
-  const FieldDescriptor* const field = criteria.list->type->GetDescriptor()->FindFieldByName(name.substr(0, dot));
-  if (field == nullptr) return BadParameter(name, "there is no such parameter here.");
-  if (!TakesRange(*field)) {
-    return BadParameter(name, "only numbers, text and times have ranges, and nested fields have no filters.");
-  }
-  const std::string comparison = name.substr(dot + 1);
+absl::Status SetEmptiness(const FieldDescriptor& field, const std::string& name, const std::string& text,
+                          ListCriteria& criteria) {
+  bool is_empty = false;
+  if (!absl::SimpleAtob(text, &is_empty)) return BadParameter(name, "expected true or false.");
+  criteria.emptiness[&field] = is_empty;
+  return absl::OkStatus();
+}
+
+absl::Status AddRangeBound(const FieldDescriptor* field, const std::string& name, const std::string& text,
+                           ListCriteria& criteria) {
+  const std::string comparison = name.substr(field->name().size() + 1);
   if (std::ranges::count(kRangeOperators, comparison) == 0) {
-    return BadParameter(name, "a range ends with .gt, .gte, .lt or .lte.");
+    return BadParameter(name, "a filter ends with .ne, .empty, .gt, .gte, .lt or .lte, and nested fields have none.");
   }
+  if (!TakesRange(*field)) return BadParameter(name, "only numbers, text and times have ranges.");
   // A shorter bound compares with a truncated sort key as it does with the whole text.
   if (FoldText(text).size() >= kSortedTextBytesMax) {
     return BadParameter(name, absl::StrCat("expected fewer than ", kSortedTextBytesMax, " bytes."));
@@ -93,11 +98,18 @@ bool ContainsSymbols(const Message& row, const ListCriteria& criteria) {
   });
 }
 
-// Applies a parameter that is not the name of a field.
-absl::Status AddListOption(const std::string& name, const std::string& text, ListCriteria& criteria) {
+bool HasOperator(std::string_view name, const FieldDescriptor& field, std::string_view suffix) {
+  return name.substr(field.name().size() + 1) == suffix;
+}
+
+// Applies a parameter that cannot be repeated. `field` is the one before its dot, or null.
+absl::Status AddListOption(const FieldDescriptor* field, const std::string& name, const std::string& text,
+                           ListCriteria& criteria) {
   if (name == criteria.list->ParameterName("sort")) return SetSortOrder(name, text, criteria);
   if (name == criteria.list->ParameterName("q")) return SetSearch(name, text, criteria);
-  return AddRangeBound(name, text, criteria);
+  if (field == nullptr) return BadParameter(name, "there is no such parameter here.");
+  if (HasOperator(name, *field, kEmptyOperator)) return SetEmptiness(*field, name, text, criteria);
+  return AddRangeBound(field, name, text, criteria);
 }
 
 }  // namespace
@@ -107,12 +119,15 @@ absl::StatusOr<ListCriteria> ListCriteria::Parse(const ListFields& list,
   ListCriteria criteria = {&list};
   std::set<std::string_view> options;
   for (const auto& [name, text] : parameters) {
-    if (const FieldDescriptor* const field = list.type->GetDescriptor()->FindFieldByName(name)) {
-      DAYBOOK_RETURN_IF_ERROR(AddFilterValue(*field, text, criteria));
-      continue;
+    const FieldDescriptor* const field = list.type->GetDescriptor()->FindFieldByName(name.substr(0, name.find('.')));
+    if (field != nullptr && name == field->name()) {
+      DAYBOOK_RETURN_IF_ERROR(AddFilterValue(*field, name, text, list, criteria.values[field]));
+    } else if (field != nullptr && HasOperator(name, *field, kNotEqualOperator)) {
+      DAYBOOK_RETURN_IF_ERROR(AddFilterValue(*field, name, text, list, criteria.excluded[field]));
+    } else {
+      if (!options.insert(name).second) return BadParameter(name, "must not be given more than once.");
+      DAYBOOK_RETURN_IF_ERROR(AddListOption(field, name, text, criteria));
     }
-    if (!options.insert(name).second) return BadParameter(name, "must not be given more than once.");
-    DAYBOOK_RETURN_IF_ERROR(AddListOption(name, text, criteria));
   }
   // In key order, a range would have to scan.
   for (const SortOrder& order : list.orders) {
@@ -124,8 +139,13 @@ absl::StatusOr<ListCriteria> ListCriteria::Parse(const ListFields& list,
 
 bool ListCriteria::Admits(const Message& row) const {
   for (const auto& [field, wanted] : values) {
-    const auto is_wanted = [&exact = wanted.exact](const std::string& value) { return exact.contains(value); };
-    if (std::ranges::none_of(ExactValuesOf(row, *field), is_wanted)) return false;
+    if (!HasAnyValue(row, *field, wanted.exact)) return false;
+  }
+  for (const auto& [field, unwanted] : excluded) {
+    if (HasAnyValue(row, *field, unwanted.exact)) return false;
+  }
+  for (const auto& [field, is_empty] : emptiness) {
+    if (IsEmptyField(row, *field) != is_empty) return false;
   }
   for (const auto& [field, range] : ranges) {
     const Span& span = range.at(SortDirection::kAscending);

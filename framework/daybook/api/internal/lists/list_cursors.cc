@@ -27,6 +27,10 @@ std::string CursorTagOf(const PageRequest& request, const ListCriteria& criteria
   for (const auto& [field, values] : criteria.values) {
     for (const std::string& value : values.exact) parts.insert(absl::StrCat(field->number(), "=", value));
   }
+  for (const auto& [field, values] : criteria.excluded) {
+    for (const std::string& value : values.exact) parts.insert(absl::StrCat(field->number(), "!", value));
+  }
+  for (const auto& [field, is_empty] : criteria.emptiness) parts.insert(absl::StrCat(field->number(), "?", is_empty));
   for (const auto& [field, range] : criteria.ranges) {
     const ListCriteria::Span& span = range.at(SortDirection::kAscending);
     parts.insert(absl::StrCat(field->number(), ">", span.begin));

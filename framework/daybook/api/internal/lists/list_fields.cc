@@ -60,7 +60,7 @@ absl::StatusOr<std::vector<SortOrder>> ResolveOrders(const ViewPart& view) {
 
 absl::StatusOr<ListFields> ListFields::Of(const ServiceParts& parts, const ViewPart& view) {
   const PathTemplate path(view.path);
-  ListFields list = {view.type, path.variables().size()};
+  ListFields list = {view.type, view.KeyVariables().size()};
   DAYBOOK_ASSIGN_OR_RETURN(list.indexed, ResolveFields(view, view.indexed, kIndexedUse));
   DAYBOOK_ASSIGN_OR_RETURN(list.orders, ResolveOrders(view));
   DAYBOOK_ASSIGN_OR_RETURN(list.searched, ResolveFields(view, view.searched, kSearchedUse));

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <set>
@@ -14,6 +15,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/lists/text_folding.h"
+#include "daybook/api/internal/totals/totals_fields.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/internal/row_writer.h"
@@ -25,6 +27,7 @@ namespace {
 using google::protobuf::UnknownField;
 using google::protobuf::UnknownFieldSet;
 using projection::internal::IndexEntry;
+using projection::internal::TotalShare;
 
 constexpr char kUnreadableTerm[] = "";  // of a row that is not a protobuf message
 constexpr std::size_t kWordBytesMax = 16;
@@ -50,16 +53,6 @@ std::string WireTermOf(const WireField& field, const UnknownFieldSet& row) {
   while (last >= 0 && row.field(last).number() != field.first) --last;
   if (last < 0) return absl::StrCat(NameOf(field), field.second ? "" : "=");
   return absl::StrCat(NameOf(field), "=", WireValueOf(row.field(last)));
-}
-
-// Names everything that determines how the fields are parsed: "3:9,5*:9,".
-std::string TypedNamesOf(const ListFields::Fields& fields) {
-  std::string names;
-  for (const FieldDescriptor* const field : fields) {
-    absl::StrAppend(&names, field->number(), field->has_presence() ? "?" : "", field->is_repeated() ? "*" : "", ":",
-                    static_cast<int>(field->type()), ",");
-  }
-  return names;
 }
 
 std::string ElementTerm(const FieldDescriptor& field, const std::string& exact) {
@@ -98,7 +91,8 @@ std::string TypedDefinitionOf(const ListFields& list) {
 }
 
 // Parses only the declared fields, so that no entry depends on the rest of the schema. Returns null if that fails.
-std::unique_ptr<Message> ParseDeclaredFields(const ListFields& list, const UnknownFieldSet& row) {
+template <class Fields>
+std::unique_ptr<Message> ParseDeclaredFields(const Fields& list, const UnknownFieldSet& row) {
   UnknownFieldSet declared;
   for (int i = 0; i < row.field_count(); ++i) {
     if (list.Declares(list.type->GetDescriptor()->FindFieldByNumber(row.field(i).number()))) {
@@ -130,7 +124,7 @@ void AddSearchEntries(const ListFields& list, const Message& row, std::vector<In
   projection::internal::AddWordEntries(WordTerm(list), words, entries);
 }
 
-// The indexes of all lists of one read model.
+// The indexes of all lists and totals of one read model.
 class ModelIndex {
  public:
   void Add(const ListFields& list) {
@@ -138,17 +132,21 @@ class ModelIndex {
       if (!field->is_repeated()) fields_.emplace(field->number(), field->has_presence());
     }
     if (const std::string name = TypedDefinitionOf(list); !name.empty()) typed_lists_.emplace(name, list);
-    const google::protobuf::Descriptor& type = *list.type->GetDescriptor();
-    for (int i = 0; i < type.field_count(); ++i) {
-      if (list.Declares(type.field(i))) declared_.insert(type.field(i)->number());
-    }
+    NoteDeclared(list);
   }
+
+  void Add(const TotalsFields& totals) {
+    totals_.emplace(totals.definition, totals);
+    NoteDeclared(totals);
+  }
+  bool has_totals() const { return !totals_.empty(); }
 
   std::string Definition() const {
     std::string definition;
     for (const WireField& field : fields_) absl::StrAppend(&definition, NameOf(field), ",");
     for (const auto& [name, list] : typed_lists_) definition += name;
-    return typed_lists_.empty() ? definition : definition + FoldingVersion();
+    for (const auto& [name, totals] : totals_) definition += name;
+    return typed_lists_.empty() && totals_.empty() ? definition : definition + FoldingVersion();
   }
 
   std::vector<IndexEntry> EntriesOf(std::string_view key, std::string_view bytes) const {
@@ -179,12 +177,32 @@ class ModelIndex {
     return entries;
   }
 
+  std::vector<TotalShare> SharesOf(std::string_view bytes) const {
+    UnknownFieldSet wire;
+    const bool is_message = wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+    std::vector<TotalShare> shares;
+    for (const auto& [name, totals] : totals_) {
+      if (!codec::internal::RowBytesAs(*totals.type, bytes)) continue;
+      const std::unique_ptr<Message> row = is_message ? ParseDeclaredFields(totals, wire) : nullptr;
+      std::ranges::move(totals.SharesOf(row.get()), std::back_inserter(shares));
+    }
+    return shares;
+  }
+
   bool HaveSameEntries(std::string_view bytes, std::string_view other) const {
     const std::optional<std::string> declared = DeclaredValuesOf(bytes);
     return declared && declared == DeclaredValuesOf(other);
   }
 
  private:
+  template <class Fields>
+  void NoteDeclared(const Fields& fields) {
+    const google::protobuf::Descriptor& type = *fields.type->GetDescriptor();
+    for (int i = 0; i < type.field_count(); ++i) {
+      if (fields.Declares(type.field(i))) declared_.insert(type.field(i)->number());
+    }
+  }
+
   // Returns all of a row that its entries depend on; nullopt if it cannot be parsed.
   std::optional<std::string> DeclaredValuesOf(std::string_view bytes) const {
     UnknownFieldSet wire;
@@ -203,23 +221,36 @@ class ModelIndex {
   std::set<int> declared_;  // the numbers of all fields that have entries
   std::set<WireField> fields_;
   std::map<std::string, ListFields> typed_lists_;  // by TypedDefinitionOf
+  std::map<std::string, TotalsFields> totals_;     // by definition
 };
 
 }  // namespace
+
+std::string TypedNamesOf(const ListFields::Fields& fields) {
+  std::string names;
+  for (const FieldDescriptor* const field : fields) {
+    absl::StrAppend(&names, field->number(), field->has_presence() ? "?" : "", field->is_repeated() ? "*" : "", ":",
+                    static_cast<int>(field->type()), ",");
+  }
+  return names;
+}
 
 absl::Status AddIndexes(const ServiceParts& parts, projection::ProjectionRunner& runner) {
   std::map<std::string, ModelIndex> by_model;
   for (const ViewPart& view : parts.views) {
     DAYBOOK_ASSIGN_OR_RETURN(const ListFields list, ListFields::Of(parts, view));
-    by_model[parts.FirstVersionOf(view.model)].Add(list);
+    ModelIndex& index = by_model[parts.FirstVersionOf(view.model)];
+    index.Add(list);
+    if (view.kind != ViewPart::Kind::kTotals) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const TotalsFields totals, TotalsFields::Of(parts, view));
+    index.Add(totals);
   }
   for (const std::string& model : runner.Names()) {
     const ModelIndex& index = by_model[parts.FirstVersionOf(model)];
-    if (const std::string definition = index.Definition(); !definition.empty()) {
-      projection::internal::RunnerAccess::Index(runner, model,
-                                                {definition, std::bind_front(&ModelIndex::EntriesOf, index),
-                                                 std::bind_front(&ModelIndex::HaveSameEntries, index)});
-    }
+    projection::internal::RowIndex stored = {index.Definition(), std::bind_front(&ModelIndex::EntriesOf, index),
+                                             std::bind_front(&ModelIndex::HaveSameEntries, index)};
+    if (index.has_totals()) stored.shares_of = std::bind_front(&ModelIndex::SharesOf, index);
+    if (!stored.definition.empty()) projection::internal::RunnerAccess::Index(runner, model, stored);
   }
   return absl::OkStatus();
 }

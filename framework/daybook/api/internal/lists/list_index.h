@@ -19,7 +19,11 @@ namespace daybook::app::internal {
 
 using projection::internal::IndexCondition;
 
-// Gives every version of a read model the indexes of all lists of that model. Fails like ListFields::Of.
+// Names everything that determines how the fields are parsed: "3:9,5*:9,".
+std::string TypedNamesOf(const ListFields::Fields& fields);
+
+// Gives every version of a read model the indexes of all its lists and totals. Fails like ListFields::Of and
+// TotalsFields::Of.
 absl::Status AddIndexes(const ServiceParts& parts, projection::ProjectionRunner& runner);
 
 // Returns the term of the rows whose `field` has the value that it has in `example`, or its only element there.

@@ -66,15 +66,15 @@ struct PageFiller {
   using Rows = projection::internal::PositionCursor;
 
   // Parses the next row that the caller may read. Returns false at the end, or once the budget is spent.
-  absl::StatusOr<bool> NextReadable(Rows& rows, SkipBudget& budget, Message& row) const {
+  absl::StatusOr<bool> NextReadable(Rows& rows, SkipBudget& budget, ListedRow& row) const {
     while (!budget.IsSpent()) {
       DAYBOOK_ASSIGN_OR_RETURN(const bool more, rows.Next());
       if (!more) break;
       const std::string_view key = rows.key(), value = rows.value();
       if (withheld.Has(key)) continue;
-      if (!IsOfOtherType(row, value)) {
-        DAYBOOK_RETURN_IF_ERROR(ParseRowInto(*route.part, value, row));
-        if (condition.Admits(row) && key.starts_with(request.prefix.text)) return true;
+      if (!IsOfOtherType(*route.part->type, value)) {
+        DAYBOOK_RETURN_IF_ERROR(row.Load(value));
+        if (condition.Admits(row.message()) && key.starts_with(request.prefix.text)) return true;
       }
       budget.Spend(1 + value.size() / 1024);
     }
@@ -89,10 +89,10 @@ struct PageFiller {
     SkipBudget budget;
     Page page;
     std::string last;
-    const std::unique_ptr<Message> row(route.part->type->New());
+    ListedRow row(*route.part, cache);
     items.Clear();
     for (std::size_t read = 0, bytes = 0;;) {
-      DAYBOOK_ASSIGN_OR_RETURN(const bool found, NextReadable(rows, budget, *row));
+      DAYBOOK_ASSIGN_OR_RETURN(const bool found, NextReadable(rows, budget, row));
       if (budget.IsSpent()) {
         DAYBOOK_ASSIGN_OR_RETURN(page.next_cursor, cursors.SealedAfter(rows.position()));
       }
@@ -101,8 +101,8 @@ struct PageFiller {
       last = rows.position();
       ++read;
       bytes += rows.value().size();
-      if (!IsWanted(rows.key(), *row)) continue;
-      items.Add(*row);
+      if (!IsWanted(rows.key(), row.message())) continue;
+      items.Add(row);
       ++page.size;
     }
     page.next_cursor = cursors.After(last);
@@ -112,12 +112,12 @@ struct PageFiller {
   absl::StatusOr<Total> Count(Rows& rows) const {
     SkipBudget budget;
     Total total;
-    const std::unique_ptr<Message> row(route.part->type->New());
+    ListedRow row(*route.part, cache);
     for (std::size_t uncounted = 0, bytes = 0; uncounted <= kUncountedRowsMax && bytes <= kCountedBytesMax;) {
-      DAYBOOK_ASSIGN_OR_RETURN(const bool found, NextReadable(rows, budget, *row));
+      DAYBOOK_ASSIGN_OR_RETURN(const bool found, NextReadable(rows, budget, row));
       if (!found) return Total{total.rows, !budget.IsSpent()};
       bytes += rows.value().size();
-      if (!IsWanted(rows.key(), *row)) {
+      if (!IsWanted(rows.key(), row.message())) {
         ++uncounted;
       } else if (total.rows == *route.part->total_max) {
         break;
@@ -134,6 +134,7 @@ struct PageFiller {
   const ListCriteria& criteria;
   const ListCursors& cursors;
   const WithheldRows& withheld;
+  ParsedRowCache& cache;
   PageItems& items;
 };
 
@@ -196,7 +197,7 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Call
   DAYBOOK_ASSIGN_OR_RETURN(ListCriteria criteria, ListCriteria::Parse(route.fields, request.filters));
   const ListCursors cursors(api.engine, view, request, criteria);
   DAYBOOK_ASSIGN_OR_RETURN(std::string begin, cursors.Begin());
-  const PageFiller filler = {route, condition, request, criteria, cursors, withheld, items};
+  const PageFiller filler = {route, condition, request, criteria, cursors, withheld, *api.parsed_rows, items};
   if (NamesUnreadableClient(request.prefix, condition) || request.prefix.text.starts_with('\0')) {
     return Page{0, "", view.total_max ? std::optional(Total{0, true}) : std::nullopt};
   }
@@ -205,6 +206,17 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Call
   const ListScans scans(model, view, criteria, condition, request.prefix.text, std::move(begin));
   DAYBOOK_ASSIGN_OR_RETURN(Page page, criteria.order ? ReadSortedPage(scans, filler) : filler.From(*scans.Walk()));
   return AddTotal(std::move(page), filler, [&] { return scans.WaysToCount(); });
+}
+
+absl::StatusOr<std::vector<projection::internal::Subject>> SubjectsOfPage(const ViewRoute& route, const Caller& caller,
+                                                                          const PageRequest& request) {
+  DAYBOOK_ASSIGN_OR_RETURN(const Condition condition, Condition::Bind(route.required, caller));
+  DAYBOOK_ASSIGN_OR_RETURN(const ListCriteria criteria, ListCriteria::Parse(route.fields, request.filters));
+  const std::optional<std::vector<std::string>> terms = TermsOfReadableRows(criteria, condition);
+  if (!terms) return std::vector{projection::internal::SubjectOfPrefix(request.prefix.text)};
+  std::vector<projection::internal::Subject> subjects;
+  for (const std::string& term : *terms) subjects.push_back(projection::internal::SubjectOfTerm(term));
+  return subjects;
 }
 
 }  // namespace daybook::app::internal

@@ -5,9 +5,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
+#include "daybook/api/internal/lists/parsed_rows.h"
 #include "daybook/api/internal/reads.h"
+#include "daybook/projection/internal/row_changes.h"
 
 // Reads the pages of the declared lists. Thread safety: free functions.
 namespace daybook::app::internal {
@@ -17,13 +20,13 @@ struct Total {
   bool is_exact = false;  // otherwise, there may be more
 };
 
-// Receives a page's rows in order. They all pass through one message, which saves allocating each row's fields.
+// Receives a page's rows in order.
 class PageItems {
  public:
   virtual ~PageItems() = default;
 
   // `row` is valid only during the call.
-  virtual void Add(const Message& row) = 0;
+  virtual void Add(ListedRow& row) = 0;
   // Discards the rows so far, because the page starts again.
   virtual void Clear() = 0;
 };
@@ -40,6 +43,10 @@ struct Page {
 // Pipeline::CheckModel.
 absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller, const PageRequest& request,
                               PageItems& items, ExternalSnapshot external = nullptr);
+
+// Returns subjects of which one changes whenever the page may. Fails with BAD_PARAMETER or ROLE_REQUIRED.
+absl::StatusOr<std::vector<projection::internal::Subject>> SubjectsOfPage(const ViewRoute& route, const Caller& caller,
+                                                                          const PageRequest& request);
 
 }  // namespace daybook::app::internal
 

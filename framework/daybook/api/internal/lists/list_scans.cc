@@ -45,19 +45,14 @@ void AddWordConditions(const ListCriteria& criteria, std::vector<IndexCondition>
   for (auto& [length, condition] : by_length) conditions.push_back(std::move(condition));
 }
 
-// Narrows a selection by the leading fields that must have one value, and by a range on the next one.
-void Narrow(const SortOrder& order, const ListCriteria& criteria, projection::internal::IndexSelection& selection) {
-  for (const SortField& one : order) {
-    if (const auto range = criteria.ranges.find(one.field); range != criteria.ranges.end()) {
-      selection.end = selection.begin + range->second.at(one.direction).end;
-      selection.begin += range->second.at(one.direction).begin;
-      return;
-    }
-    const auto values = criteria.values.find(one.field);
-    if (values == criteria.values.end() || values->second.exact.size() != 1) return;
-    selection.begin += SortKeyOfValue(*values->second.exact.begin(), *one.field, one.direction);
-    selection.end = store::PrefixEnd(selection.begin);
+std::vector<std::string> OwnerTerms(const ListFields& list, const std::vector<std::string>& owners) {
+  std::vector<std::string> terms;
+  const std::unique_ptr<Message> example(list.type->New());
+  for (const std::string& owner : owners) {
+    example->GetReflection()->SetString(example.get(), list.owner, owner);
+    terms.push_back(TermOf(*list.owner, *example));
   }
+  return terms;
 }
 
 class SortedRows final : public projection::internal::PositionCursor {
@@ -86,6 +81,41 @@ class SortedRows final : public projection::internal::PositionCursor {
 
 }  // namespace
 
+std::optional<std::vector<std::string>> WantedOwners(const FieldDescriptor* owner, const ListCriteria& criteria,
+                                                     const ClientSet& readable) {
+  if (owner == nullptr) return std::nullopt;
+  const auto filter = criteria.values.find(owner);
+  if (filter == criteria.values.end()) return readable.IsAll() ? std::nullopt : std::optional(readable.ids());
+  std::vector<std::string> owners;
+  for (const std::string& client : filter->second.exact) {
+    if (readable.Contains(client)) owners.push_back(client);
+  }
+  return owners;
+}
+
+std::optional<std::vector<std::string>> TermsOfReadableRows(const ListCriteria& criteria, const Condition& condition) {
+  const ListFields& list = *criteria.list;
+  if (!condition.unmet().empty())
+    return CallerTerms(*list.type, condition.unmet().front(), condition.caller().name).terms;
+  const auto owners = WantedOwners(list.owner, criteria, condition.caller().readable);
+  return owners ? std::optional(OwnerTerms(list, *owners)) : std::nullopt;
+}
+
+void NarrowByOrder(const SortOrder& order, const ListCriteria& criteria,
+                   projection::internal::IndexSelection& selection) {
+  for (const SortField& one : order) {
+    if (const auto range = criteria.ranges.find(one.field); range != criteria.ranges.end()) {
+      selection.end = selection.begin + range->second.at(one.direction).end;
+      selection.begin += range->second.at(one.direction).begin;
+      return;
+    }
+    const auto values = criteria.values.find(one.field);
+    if (values == criteria.values.end() || values->second.exact.size() != 1) return;
+    selection.begin += SortKeyOfValue(*values->second.exact.begin(), *one.field, one.direction);
+    selection.end = store::PrefixEnd(selection.begin);
+  }
+}
+
 ListScans::ListScans(const projection::ReadModel& model, const ViewPart& view, const ListCriteria& criteria,
                      const Condition& condition, std::string prefix, std::string begin)
     : model_(model.Snapshot()),
@@ -96,18 +126,6 @@ ListScans::ListScans(const projection::ReadModel& model, const ViewPart& view, c
       readable_(condition.caller().readable),
       prefix_(std::move(prefix)),
       begin_(std::move(begin)) {}
-
-// Returns the clients that the caller may read and asks for; nullopt if that is all, or the index does not know them.
-std::optional<std::vector<std::string>> ListScans::Owners() const {
-  if (list_.owner == nullptr) return std::nullopt;
-  const auto filter = criteria_.values.find(list_.owner);
-  if (filter == criteria_.values.end()) return readable_.IsAll() ? std::nullopt : std::optional(readable_.ids());
-  std::vector<std::string> owners;
-  for (const std::string& owner : filter->second.exact) {
-    if (readable_.Contains(owner)) owners.push_back(owner);
-  }
-  return owners;
-}
 
 // Returns the conditions of the search and the indexed filters, except the owner's.
 std::vector<IndexCondition> ListScans::FilterConditions() const {
@@ -129,12 +147,7 @@ ListScans::Selection ListScans::InKeyOrder() const {
   Selection selection = {FilterConditions(), std::max<std::string>(prefix_, "\1"), store::PrefixEnd(prefix_)};
   if (const auto owners = Owners()) {
     // The clients come first, so that the index never returns another client's row.
-    std::vector<std::string>& terms = selection.conditions.emplace(selection.conditions.begin())->terms;
-    const std::unique_ptr<Message> example(list_.type->New());
-    for (const std::string& owner : *owners) {
-      example->GetReflection()->SetString(example.get(), list_.owner, owner);
-      terms.push_back(TermOf(*list_.owner, *example));
-    }
+    selection.conditions.insert(selection.conditions.begin(), IndexCondition{OwnerTerms(list_, *owners)});
   }
   // A damaged row fails the page, as it does in a scan.
   const std::vector<std::string> unreadable = UnreadableTerms(list_);
@@ -150,7 +163,7 @@ ListScans::Selection ListScans::InSortOrder(const SortOrder& order) const {
   } else if (readable_.IsAll() || view_.is_shared) {
     terms.push_back(SortTerm(list_, order, prefix_, std::nullopt));
   }
-  Narrow(order, criteria_, selection);
+  NarrowByOrder(order, criteria_, selection);
   return selection;
 }
 

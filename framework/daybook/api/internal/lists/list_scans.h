@@ -16,6 +16,17 @@
 // Chooses the index entries that a page reads.
 namespace daybook::app::internal {
 
+// Returns the clients that the caller may read and asks for; nullopt if that is all, or if `owner` is null.
+std::optional<std::vector<std::string>> WantedOwners(const FieldDescriptor* owner, const ListCriteria& criteria,
+                                                     const ClientSet& readable);
+
+// Returns index terms of which each row of the caller's list has one; nullopt if the index has no such terms.
+std::optional<std::vector<std::string>> TermsOfReadableRows(const ListCriteria& criteria, const Condition& condition);
+
+// Narrows a selection by the leading fields that must have one value, and by a range on the next one.
+void NarrowByOrder(const SortOrder& order, const ListCriteria& criteria,
+                   projection::internal::IndexSelection& selection);
+
 // The ways to find the candidates of a page. Each returns at least the rows that meet the criteria and that the caller
 // may read, in the requested order, from the position `begin` on.
 //
@@ -44,7 +55,7 @@ class ListScans {
  private:
   using Selection = projection::internal::IndexSelection;
 
-  std::optional<std::vector<std::string>> Owners() const;
+  std::optional<std::vector<std::string>> Owners() const { return WantedOwners(list_.owner, criteria_, readable_); }
   std::vector<IndexCondition> FilterConditions() const;
   Selection InKeyOrder() const;
   Selection InSortOrder(const SortOrder& order) const;

@@ -80,9 +80,12 @@ void AddQueryRoute(const ServiceParts& parts, const QueryPart& query, const Admi
   }
   table.emplace_back("GET " + query.path, query.read ? WhoMay(found.request, nullptr, owner)
                                                      : WhoMayUse(found.request, *query.request, admission));
+  std::vector<const Message*> types(query.rows.begin(), query.rows.end());
+  for (const QueryPart::Source& more : query.more_sources)
+    types.insert(types.end(), more.rows.begin(), more.rows.end());
   std::set<AccessTable::value_type> rows;
   for (const auto& [type, alternatives] : found.rows) {
-    const bool may_be_read = query.rows.empty() || std::ranges::count(query.rows, type, &Message::GetDescriptor) > 0;
+    const bool may_be_read = types.empty() || std::ranges::count(types, type, &Message::GetDescriptor) > 0;
     if (may_be_read && std::ranges::none_of(alternatives, &Requirements::empty)) {
       rows.emplace(absl::StrCat("  any ", type->name(), " rows"), WhoMayByAny(alternatives));
     }
@@ -114,8 +117,8 @@ AccessTable TableOfRoutes(const ServiceParts& parts, const std::vector<std::shar
   }
   for (const QueryPart& query : parts.queries) AddQueryRoute(parts, query, admission, table);
   if (!parts.commands.empty()) {
-    table.emplace_back("POST /operations:batch", "as for each of its commands");
-    table.emplace_back("GET /operations/{id}", "the sender, or an unrestricted caller");
+    table.emplace_back("POST " + parts.operations_path + ":batch", "as for each of its commands");
+    table.emplace_back("GET " + parts.operations_path + "/{id}", "the sender, or an unrestricted caller");
   }
   if (parts.DeclaresRoutes()) table.emplace_back("GET /openapi.json", "every caller");
   for (const Requirements& required : SubscriptionsOf(extensions)) {

@@ -59,6 +59,20 @@ void AddExposuresOfQuery(const ServiceParts& parts, const QueryPart& query, Expo
   if (!rows_decide && RequirementsOf(parts, query).empty()) found.push_back(WithoutRule("GET " + query.path));
 }
 
+// Shared() speaks of the query's own read model, but turns off the owner rule for all of them.
+void AddExposuresOfSharing(const ServiceParts& parts, const QueryPart& query, Exposures& found) {
+  if (!query.is_shared) return;
+  for (const QueryPart::Source& source : query.more_sources) {
+    for (const Message* const type : source.rows) {
+      if (OwnerFieldOf(*type->GetDescriptor(), parts.OwnerField()) == nullptr ||
+          HasSharedView(parts, source.model, type))
+        continue;
+      found.push_back(absl::StrCat("GET ", query.path, " is Shared, but also reads ", type->GetTypeName(),
+                                   ", which has an owner. Remove Shared()"));
+    }
+  }
+}
+
 void AddExposuresOfProcess(const ServiceParts& parts, const ProcessReach& process, Exposures& found) {
   if (process.is_across_owners) return;
   const std::string exposure = absl::StrCat(process.outbox ? "the timers of " : "the commands of ", process.category,
@@ -109,7 +123,7 @@ absl::Status CheckIsRowType(const ServiceParts& parts, const Message* type) {
     has_other_use |=
         std::ranges::count(aggregate.commands, type) + std::ranges::count(aggregate.events, type, &EventPart::type) > 0;
   }
-  for (const QueryPart& query : parts.queries) {
+  for (const QueryPart& query : parts.QueriesPerSource()) {
     is_row |= std::ranges::count(query.rows, type) > 0;
     has_other_use |= query.request == type || (query.read && query.response == type);
     has_unknown_rows |= query.rows.empty();
@@ -144,7 +158,8 @@ Exposures ExposuresOf(const ServiceParts& parts, const std::vector<Requirements>
       found.push_back(WithoutRule("GET " + view.path));
     }
   }
-  for (const QueryPart& query : parts.queries) AddExposuresOfQuery(parts, query, found);
+  for (const QueryPart& query : parts.QueriesPerSource()) AddExposuresOfQuery(parts, query, found);
+  for (const QueryPart& query : parts.queries) AddExposuresOfSharing(parts, query, found);
   for (const ProcessReach& process : parts.reaches) AddExposuresOfProcess(parts, process, found);
   if (std::ranges::any_of(subscriptions, LacksRule) && RestrictsAnyRead(parts)) {
     found.emplace_back(

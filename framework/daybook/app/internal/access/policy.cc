@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "daybook/app/internal/path_template.h"
-
 namespace daybook::app::internal {
 namespace {
 
@@ -56,6 +54,15 @@ CallerRules RulesOfRows(const ServiceParts& parts, const std::string& model, con
   return own.empty() ? inherited : own;
 }
 
+// Routes to the same rows share their rules. Totals take those of the lists, because they sum what a caller may list.
+bool TakesRulesOf(const ViewPart& view, const ViewPart& other) {
+  if (view.kind == ViewPart::Kind::kTotals) return !view.is_unprotected && other.kind == ViewPart::Kind::kList;
+  return other.kind == view.kind && other.KeyVariables().size() == view.KeyVariables().size();
+}
+
+// The right to read totals, or a part of each row, gives no right to whole rows.
+bool ShowsWholeRows(const ViewPart& view) { return view.kind != ViewPart::Kind::kTotals && view.shown_field.empty(); }
+
 bool HasRuleByField(const Requirements& required) {
   return std::ranges::any_of(required.rules, [](const rules::CallerRule& rule) { return !rule.fields.empty(); });
 }
@@ -79,14 +86,15 @@ Requirements RequirementsOf(const ServiceParts& parts, std::string_view category
 }
 
 Requirements RequirementsOf(const ServiceParts& parts, const ViewPart& view) {
-  const auto key_parts = [](const ViewPart& of) { return PathTemplate(of.path).variables().size(); };
   Requirements required = OwnerRuleOfRows(parts, view);
+  AddRequirements(view, required);
   for (const ViewPart& other : parts.views) {
-    if (other.kind == view.kind && other.type == view.type && key_parts(other) == key_parts(view) &&
-        parts.FirstVersionOf(other.model) == parts.FirstVersionOf(view.model)) {
+    if (other.type == view.type && parts.FirstVersionOf(other.model) == parts.FirstVersionOf(view.model) &&
+        TakesRulesOf(view, other)) {
       AddRequirements(other, required);
     }
   }
+  if (view.kind == ViewPart::Kind::kTotals) required.is_unprotected = view.is_unprotected;
   if (!required.is_unprotected) AddRules(RulesOfRows(parts, view.model, view.type), required);
   return required;
 }
@@ -94,7 +102,7 @@ Requirements RequirementsOf(const ServiceParts& parts, const ViewPart& view) {
 Requirements RequirementsOf(const ServiceParts& parts, const HistoryPart& history) {
   Requirements required = OwnerRuleOf(parts, history.category);
   for (const HistoryPart& other : parts.histories) {
-    if (other.category == history.category) AddRequirements(other, required);
+    if (other.category == history.category && other.kind == history.kind) AddRequirements(other, required);
   }
   if (!required.is_unprotected) AddRules(RulesOfAggregate(parts, history.category), required);
   return required;
@@ -102,6 +110,7 @@ Requirements RequirementsOf(const ServiceParts& parts, const HistoryPart& histor
 
 Requirements RequirementsOf(const ServiceParts& parts, const QueryPart& query) {
   Requirements required = OwnerRuleOfRows(parts, query);
+  AddRequirements(query, required);
   for (const QueryPart& other : parts.queries) {
     if (other.request == query.request && other.response == query.response &&
         parts.FirstVersionOf(other.model) == parts.FirstVersionOf(query.model)) {
@@ -118,7 +127,7 @@ std::vector<Requirements> ReadersOf(const ServiceParts& parts, const AggregatePa
   if (CallerRules own = RulesOfAggregate(parts, category); !own.empty()) return {{.rules = std::move(own)}};
   std::vector<Requirements> readers;
   for (const ViewPart& view : parts.views) {
-    if (view.type == aggregate.fold.empty && ModelFollows(parts, view.model, category)) {
+    if (view.type == aggregate.fold.empty && ShowsWholeRows(view) && ModelFollows(parts, view.model, category)) {
       readers.push_back(RequirementsOf(parts, view));
     }
   }
@@ -131,11 +140,12 @@ std::vector<Requirements> ReadersOf(const ServiceParts& parts, const AggregatePa
 RowRules RowRulesOf(const ServiceParts& parts, const QueryPart& query) {
   RowRules found;
   if (query.is_unprotected) return found;
-  // The views of another read model count only for types that this one does not show. They can only restrict.
+  // Other views count only for types that this read model does not show whole. They can only restrict.
   RowRules elsewhere;
   for (const ViewPart& view : parts.views) {
+    if (view.kind == ViewPart::Kind::kTotals) continue;
     Requirements required = RequirementsOf(parts, view);
-    if (parts.FirstVersionOf(view.model) == parts.FirstVersionOf(query.model)) {
+    if (ShowsWholeRows(view) && parts.FirstVersionOf(view.model) == parts.FirstVersionOf(query.model)) {
       found[view.type->GetDescriptor()].push_back(std::move(required));
     } else if (!required.empty()) {
       elsewhere[view.type->GetDescriptor()].push_back(std::move(required));
@@ -152,6 +162,13 @@ RowRules RowRulesOf(const ServiceParts& parts, const QueryPart& query) {
   return found;
 }
 
+bool HasSharedView(const ServiceParts& parts, const std::string& model, const Message* type) {
+  return std::ranges::any_of(parts.views, [&](const ViewPart& view) {
+    return view.is_shared && view.type == type && ShowsWholeRows(view) &&
+           parts.FirstVersionOf(view.model) == parts.FirstVersionOf(model);
+  });
+}
+
 // With OwnedBy, every route has the owner rule. A role then only reserves its own route, unless it hides rows.
 Protection ProtectionOf(const ServiceParts& parts, std::string_view category) {
   bool is_protected = !RulesOfAggregate(parts, category).empty();
@@ -165,7 +182,7 @@ Protection ProtectionOf(const ServiceParts& parts, std::string_view category) {
   for (const HistoryPart& route : parts.histories) {
     if (route.category == category) note(RequirementsOf(parts, route));
   }
-  for (const QueryPart& route : parts.queries) {
+  for (const QueryPart& route : parts.QueriesPerSource()) {
     if (!ModelFollows(parts, route.model, category)) continue;
     note(RequirementsOf(parts, route));
     for (const Message* const row : route.rows) note({.rules = RulesOfRows(parts, route.model, row)});
@@ -174,7 +191,7 @@ Protection ProtectionOf(const ServiceParts& parts, std::string_view category) {
     if (!ModelFollows(parts, route.model, category)) continue;
     const Requirements required = RequirementsOf(parts, route);
     note(required);
-    hides_rows |= !required.empty();
+    hides_rows |= route.kind != ViewPart::Kind::kTotals && !required.empty();
   }
   return {.reads = is_protected || hides_rows, .writes = is_protected};
 }
@@ -188,8 +205,12 @@ bool IsModelProtected(const ServiceParts& parts, const std::string& model) {
 bool RestrictsAnyRead(const ServiceParts& parts) {
   const auto has_rule = [&](const auto& route) { return !RequirementsOf(parts, route).empty(); };
   const auto is_protected = [&](const AggregatePart& one) { return ProtectionOf(parts, one.category).reads; };
-  return !parts.protections.empty() || std::ranges::any_of(parts.aggregates, is_protected) ||
-         std::ranges::any_of(parts.histories, has_rule) || std::ranges::any_of(parts.queries, has_rule);
+  const auto has_reserved_totals = [&](const ViewPart& view) {
+    return view.kind == ViewPart::Kind::kTotals && has_rule(view);
+  };
+  return !parts.protections.empty() || std::ranges::any_of(parts.views, has_reserved_totals) ||
+         std::ranges::any_of(parts.aggregates, is_protected) || std::ranges::any_of(parts.histories, has_rule) ||
+         std::ranges::any_of(parts.queries, has_rule);
 }
 
 std::vector<const AggregatePart*> TriggersOf(const ServiceParts& parts, const ProcessReach& process) {

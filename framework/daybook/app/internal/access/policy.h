@@ -29,6 +29,9 @@ std::vector<Requirements> ReadersOf(const ServiceParts& parts, const AggregatePa
 using RowRules = std::map<const google::protobuf::Descriptor*, std::vector<Requirements>>;
 RowRules RowRulesOf(const ServiceParts& parts, const QueryPart& query);
 
+// Returns whether a Shared view or list gives all clients the read model's rows of this type.
+bool HasSharedView(const ServiceParts& parts, const std::string& model, const Message* type);
+
 // Says which uses of an aggregate need a rule, because others have one.
 struct Protection {
   bool reads = false;

@@ -13,7 +13,18 @@ namespace daybook::app::internal {
 QueryRules QueryRules::Of(const ServiceParts& parts, const QueryPart& query) {
   QueryRules found = {.request = RequirementsOf(parts, query), .is_asynchronous = !query.read};
   found.rows = RowRulesOf(parts, query);
-  found.rows_need_rule = !query.is_unprotected && IsModelProtected(parts, query.model);
+  for (const QueryPart& source : query.PerSource()) {
+    const RowRules rules = RowRulesOf(parts, source);
+    const bool needs_rule = !query.is_unprotected && IsModelProtected(parts, source.model);
+    for (const Message* const row : source.rows) {
+      const google::protobuf::Descriptor* const type = row->GetDescriptor();
+      found.rows.erase(type);
+      if (const auto own = rules.find(type); own != rules.end()) found.rows.insert(*own);
+      if (needs_rule) found.rows_needing_rule.insert(type);
+      const bool has_owner = OwnerFieldOf(*type, parts.OwnerField()) != nullptr;
+      if (!has_owner && HasSharedView(parts, source.model, row)) found.shared_rows.insert(type);
+    }
+  }
   return found;
 }
 
@@ -46,7 +57,8 @@ absl::Status QueryCondition::BindRows(const google::protobuf::Descriptor& type) 
 
 absl::Status QueryCondition::CheckRowType(const Message& type) {
   const google::protobuf::Descriptor& descriptor = *type.GetDescriptor();
-  if (RestrictsClients() && OwnerFieldOf(descriptor, request_->owner_field()) == nullptr) {
+  if (RestrictsClients() && !rules_->shared_rows.contains(&descriptor) &&
+      OwnerFieldOf(descriptor, request_->owner_field()) == nullptr) {
     return WithReason(absl::PermissionDeniedError(absl::StrCat("This query reads ", type.GetTypeName(),
                                                                ", which has no field ", request_->owner_field(),
                                                                ", so it needs the right to read every client.")),
@@ -54,7 +66,7 @@ absl::Status QueryCondition::CheckRowType(const Message& type) {
   }
   if (caller_.roles.IsAll()) return absl::OkStatus();
   DAYBOOK_RETURN_IF_ERROR(BindRows(descriptor));
-  if (rows_.contains(&descriptor) || !rules_->rows_need_rule) return absl::OkStatus();
+  if (rows_.contains(&descriptor) || !rules_->rows_needing_rule.contains(&descriptor)) return absl::OkStatus();
   // The query's own rule is all that is left, and anyone can name itself in a request. So the rows must name it too.
   const auto is_in_row = [&](const std::string& field) { return CanNameCaller(descriptor, field); };
   const auto fits = [&](const rules::CallerRule& rule) { return std::ranges::any_of(rule.fields, is_in_row); };
@@ -71,7 +83,9 @@ bool QueryCondition::AnyRuleAdmits(const Message& row) const {
          std::ranges::any_of(bound->second, [&](const Condition& one) { return one.NamesCaller(row); });
 }
 
-bool QueryCondition::Admits(const Message& row) const { return request_->HasReadableOwner(row) && AnyRuleAdmits(row); }
+bool QueryCondition::Admits(const Message& row) const {
+  return (request_->HasReadableOwner(row) || rules_->shared_rows.contains(row.GetDescriptor())) && AnyRuleAdmits(row);
+}
 
 absl::Status QueryCondition::CheckResponse(const Message& response) {
   if (!RestrictsClients() && (caller_.roles.IsAll() || rules_->rows.empty())) return absl::OkStatus();

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -18,7 +19,8 @@ struct QueryRules {
   Requirements request;
   bool is_asynchronous = false;
   RowRules rows = {};
-  bool rows_need_rule = false;
+  std::set<const google::protobuf::Descriptor*> rows_needing_rule = {};
+  std::set<const google::protobuf::Descriptor*> shared_rows = {};  // all clients may read them
 };
 
 // A query's rules, bound to a caller. It owns both, because an asynchronous handler may outlive the route.

@@ -35,7 +35,7 @@ v1::SchemaVersion RowSchemasOf(const ServiceParts& parts, const std::string& mod
   for (const ViewPart& view : parts.views) {
     if (parts.FirstVersionOf(view.model) == parts.FirstVersionOf(model)) add(view.path, *view.type);
   }
-  for (const QueryPart& query : parts.queries) {
+  for (const QueryPart& query : parts.QueriesPerSource()) {
     if (parts.FirstVersionOf(query.model) != parts.FirstVersionOf(model)) continue;
     for (const Message* const row : query.rows) {
       add(query.rows.size() == 1 ? query.path : std::string(row->GetTypeName()), *row);

@@ -1,0 +1,156 @@
+#include "daybook/api/internal/grpc_views.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "daybook/api/internal/grpc_command.h"
+#include "daybook/api/internal/lists/grpc_list_request.h"
+#include "daybook/api/internal/lists/list_pages.h"
+#include "daybook/api/internal/totals/totals_pages.h"
+#include "daybook/api/internal/view_calls.h"
+#include "daybook/app/message_json.h"
+#include "daybook/base/clock.h"
+#include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+#include "daybook/codec/message_codec.h"
+
+namespace daybook::app::internal {
+namespace {
+
+// A wait ends this long before the call's deadline, so that its response arrives in time.
+constexpr absl::Duration kDeadlineMargin = absl::Milliseconds(250);
+
+// Returns null unless the message is a page.
+const google::protobuf::Descriptor* ItemTypeOf(const google::protobuf::Descriptor& page) {
+  const FieldDescriptor* const items = page.FindFieldByName("items");
+  const FieldDescriptor* const cursor = page.FindFieldByName("next_cursor");
+  const bool is_page = items != nullptr && items->is_repeated() && cursor != nullptr &&
+                       cursor->type() == FieldDescriptor::TYPE_STRING && !cursor->is_repeated();
+  return is_page ? items->message_type() : nullptr;
+}
+
+// A total without its flag would look exact.
+absl::Status SetTotal(const Total& total, Message& page) {
+  const FieldDescriptor* const rows = page.GetDescriptor()->FindFieldByName("total");
+  const FieldDescriptor* const is_exact = page.GetDescriptor()->FindFieldByName("total_is_exact");
+  const auto set = [&](const FieldDescriptor* field, const std::string& text) {
+    return field != nullptr && !field->is_repeated() && field->message_type() == nullptr &&
+           SetFromText(*field, text, page);
+  };
+  if (set(rows, absl::StrCat(total.rows)) && set(is_exact, total.is_exact ? "true" : "false")) return absl::OkStatus();
+  return absl::UnimplementedError(
+      absl::StrCat(page.GetTypeName(),
+                   " needs an integer total together with a bool total_is_exact. Change the service's .proto file."));
+}
+
+// Encodes the field `items` of a response from the stored rows.
+struct WireItems final : PageItems {
+  explicit WireItems(const google::protobuf::Descriptor& page) {
+    constexpr std::uint64_t kLengthDelimited = 2;  // protobuf's wire type
+    AppendVarint(field_tag,
+                 static_cast<std::uint64_t>(page.FindFieldByName("items")->number()) << 3U | kLengthDelimited);
+  }
+
+  void Add(ListedRow& row) override { row.AppendWire(bytes += field_tag); }
+  void Clear() override { bytes.clear(); }
+
+  std::string field_tag;
+  std::string bytes;
+};
+
+class GrpcViewExchange final : public ViewExchange {
+ public:
+  GrpcViewExchange(const Api& api, const ViewRoute& route, const Message& response_type, rpc::BytesCall call)
+      : api_(api), route_(route), response_type_(response_type), call_(std::move(call)) {}
+
+  absl::StatusOr<ViewResponse> Read(const Caller& caller, const PageRequest& request,
+                                    ExternalSnapshot external) const override {
+    if (route_.totals) return ReadTotalsPage(*route_.totals, caller, request);
+    if (route_.part->kind == ViewPart::Kind::kList) {
+      WireItems items(*response_type_.GetDescriptor());
+      DAYBOOK_ASSIGN_OR_RETURN(const Page page, ReadPage(api_, route_, caller, request, items, external));
+      return FinishPage(std::move(items.bytes), page.next_cursor, request.wants_total ? page.total : std::nullopt);
+    }
+    DAYBOOK_ASSIGN_OR_RETURN(ShownRow row, ReadRow(api_, route_, caller, request.prefix, external));
+    ViewResponse response = {codec::SerializeDeterministically(*row.message), std::move(row.tag)};
+    if (response.tag.empty()) response.tag = TagOfContent(response.body);
+    return response;
+  }
+
+  // gRPC has no status for "not modified", so the caller compares the tags.
+  void Respond(absl::StatusOr<ViewResponse> read) override {
+    if (!read.ok()) return call_.Refuse(read.status(), api_.service);
+    call_.call().AddTrailing("etag", read->tag);
+    if (read->missing_changes > 0) call_.call().AddTrailing("missing-changes", absl::StrCat(read->missing_changes));
+    call_.Respond(read->body);
+  }
+
+  absl::Status BeginWait() override { return call_.BeginLongWait(); }
+  bool IsAbandoned() const override { return call_.call().cancelled(); }
+
+ private:
+  absl::StatusOr<ViewResponse> ReadTotalsPage(const TotalsFields& totals, const Caller& caller,
+                                              const PageRequest& request) const {
+    DAYBOOK_ASSIGN_OR_RETURN(const TotalsPage page, ReadTotals(api_, route_, caller, request));
+    const std::unique_ptr<Message> items(response_type_.New());
+    const FieldDescriptor* const field = items->GetDescriptor()->FindFieldByName("items");
+    for (const TotalsItem& item : page.items) {
+      DAYBOOK_RETURN_IF_ERROR(FillTotalsItem(totals, item, *items->GetReflection()->AddMessage(items.get(), field)));
+    }
+    return FinishPage(items->SerializeAsString(), page.next_cursor, std::nullopt);
+  }
+
+  // Protobuf parses concatenated messages as one merged message.
+  absl::StatusOr<ViewResponse> FinishPage(std::string items, const std::string& next_cursor,
+                                          const std::optional<Total>& total) const {
+    const std::unique_ptr<Message> rest(response_type_.New());
+    rest->GetReflection()->SetString(rest.get(), rest->GetDescriptor()->FindFieldByName("next_cursor"), next_cursor);
+    if (total) DAYBOOK_RETURN_IF_ERROR(SetTotal(*total, *rest));
+    std::string tag = TagOfPage(items, next_cursor, total);
+    codec::AppendDeterministically(*rest, items);
+    return ViewResponse{std::move(items), std::move(tag)};
+  }
+
+  const Api& api_;
+  const ViewRoute& route_;
+  const Message& response_type_;
+  rpc::BytesCall call_;
+};
+
+}  // namespace
+
+bool FitsView(const google::protobuf::MethodDescriptor& method, const ViewRoute& route) {
+  if (!HasAll(*method.input_type(), route.path.variables())) return false;
+  if (route.part->kind == ViewPart::Kind::kOne) return method.output_type() == &route.ShownType();
+  const google::protobuf::Descriptor* const item = ItemTypeOf(*method.output_type());
+  if (item == nullptr) return false;
+  return route.totals ? IsTotalsItemType(*route.totals, *item) : item == &route.ShownType();
+}
+
+void ServeViewCall(const std::shared_ptr<const Api>& api, const ViewRoute& route, const Caller& caller,
+                   const Message& request, const Message& response_type, rpc::BytesCall call) {
+  absl::StatusOr<ViewConditions> conditions =
+      ViewConditions::Parse(*api, [&](std::string_view name) { return call.call().MetadataAll(name); });
+  const absl::Status checked = conditions.ok() ? CheckVariables(route.path, request) : conditions.status();
+  if (!checked.ok()) return call.Refuse(checked, api->service);
+  if (conditions->wait > absl::ZeroDuration()) {
+    const absl::Duration left = call.call().deadline() - ToAbslTime(Clock::System().Now());
+    conditions->wait = std::min(conditions->wait, left - kDeadlineMargin);
+  }
+  PageRequest asked;
+  if (route.part->kind == ViewPart::Kind::kOne) {
+    asked.prefix = route.KeyOf([&](std::string_view variable) { return TextOf(request, variable); });
+  } else {
+    asked = PageRequestOf(route, request);
+    asked.wants_total = response_type.GetDescriptor()->FindFieldByName("total") != nullptr;
+  }
+  ServeView(api, route, caller, std::move(asked), *std::move(conditions),
+            std::make_unique<GrpcViewExchange>(*api, route, response_type, std::move(call)));
+}
+
+}  // namespace daybook::app::internal

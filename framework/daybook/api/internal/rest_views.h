@@ -1,0 +1,16 @@
+#ifndef DAYBOOK_API_INTERNAL_REST_VIEWS_H_
+#define DAYBOOK_API_INTERNAL_REST_VIEWS_H_
+
+#include <memory>
+
+#include "daybook/api/internal/api.h"
+#include "daybook/app/answers.h"
+
+namespace daybook::app::internal {
+
+// Returns the handler of a declared View, List or Totals.
+CallerHandler RestHandlerOf(std::shared_ptr<const Api> api, const ViewRoute& route);
+
+}  // namespace daybook::app::internal
+
+#endif  // DAYBOOK_API_INTERNAL_REST_VIEWS_H_

@@ -1,15 +1,20 @@
 """The workloads of a sorted and searched list, with the rows of ./dev bench pages."""
 
 import itertools
+import resource
+import select
+import socket
 from collections.abc import Iterable
 from typing import Any
 
 from bench.counts.waves import Wave, request
 from bench.counts.workloads import Workload
 from bench.pages.sides import FIRST_SURNAME, PAGE, make_rows
+from stack.base import HOST, Problem
 
 ROWS = 60_000  # with a cache of 4 MiB, they stand for a million rows with the default cache
 BATCH = 500
+WATCHERS = 2000
 
 
 def put(rows: Iterable[dict[str, Any]]) -> Wave:
@@ -41,6 +46,37 @@ class Change(Workload):
     def step(self) -> list[Wave]:
         balance = self.random.randrange(10**7)
         return [put(row | {"balance": balance} for row in make_rows(BATCH))]
+
+
+class Watched(Change):
+    """the same change while 2,000 live lists of other clients wait"""
+
+    def __init__(self, banks_address: str) -> None:
+        super().__init__(banks_address)
+        self.watchers: dict[int, socket.socket] = {}  # by descriptor
+        self.responses = select.epoll()
+
+    def is_warm(self, port: int) -> bool:
+        if self.watchers:
+            return True
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+        for _ in range(WATCHERS):
+            watcher = socket.create_connection((HOST, port))
+            self.watchers[watcher.fileno()] = watcher
+            self.responses.register(watcher, select.EPOLLIN)
+            self.watch(watcher)
+        return False
+
+    def watch(self, watcher: socket.socket) -> None:
+        headers = {"If-None-Match": "*", "Prefer": "wait=60"}
+        watcher.sendall(request(f"GET /accounts?client_id=other{watcher.fileno()}", None, headers))
+
+    def step(self) -> list[Wave]:
+        for descriptor, _ in self.responses.poll(0):
+            if not (response := self.watchers[descriptor].recv(4096)).startswith(b"HTTP/1.1 304"):
+                raise Problem(f"a live list has got {response[:300]!r}", "Raise the limit on open files.")
+            self.watch(self.watchers[descriptor])
+        return super().step()
 
 
 class Sorted(Workload):

@@ -20,7 +20,7 @@ WORKLOADS: dict[str, type[Workload]] = {kind.__name__.lower(): kind for kind in 
     workloads.Command, workloads.Token, workloads.Batch, workloads.Restart, workloads.Replay,
     workloads.Account, workloads.Transfer, workloads.Atomic, workloads.Shares, workloads.Relay,
     workloads.Page, workloads.PrintTime, workloads.ReadTime,
-    lists.NewRow, lists.Change, lists.Sorted, lists.Range, lists.Common, lists.Rare, lists.Prefix,
+    lists.NewRow, lists.Change, lists.Watched, lists.Sorted, lists.Range, lists.Common, lists.Rare, lists.Prefix,
     sagas.Sagas, sagas.ManySagas)}
 
 

@@ -46,6 +46,10 @@ static daybook::App MakeService() {
   app.List<Accounts, v1::AccountDetails>("/accounts").IndexedBy("status").SortedBy("holder").SearchedBy("holder");
   app.History<Account>("/accounts/{id}/history").Needs("support");
   // [routes]
+  // [state]
+  app.StateAt<Account>("/accounts/{id}/state").Needs("support");
+  // [state]
+  app.Totals<Accounts>("/totals").By("status").Sum("enablement");
   // [register]
   const daybook::process::RetryPolicy retry = {absl::Milliseconds(200), absl::Seconds(30)};
   app.Process<Saga<Provisioning>, From::kBeginning, Account>();
@@ -54,6 +58,7 @@ static daybook::App MakeService() {
   app.With(JsonCalls<v1::Order, v1::Card>("issue card", Bank, "/cards/issue", {.retry = retry, .required = {"id"}}));
   app.With(JsonCalls<v1::Order, Empty>("cancel card", Bank, "/cards/cancel", {.retry = retry}));
   // [register]
+  app.Outbox<Retention, Account>(From::kBeginning);
   app.Process<Saga<Validation>, From::kBeginning, Account>();
   const daybook::app::JsonCallOptions options = {.retry = retry, .required = {"valid"}};
   app.With(JsonCalls<v1::Applicant, v1::Verdict>("validate", Validator, "/validations", options));

@@ -43,6 +43,8 @@ daybook_random_test(finds_duplicates ${short_plan} --seeded-bug=dedup_unchecked_
 set_tests_properties(random.finds_duplicates PROPERTIES PASS_REGULAR_EXPRESSION "rule 1, duplicate")
 daybook_random_test(finds_wrong_indexes ${short_plan} --seeded-bug=sort_entries_stay)
 set_tests_properties(random.finds_wrong_indexes PROPERTIES PASS_REGULAR_EXPRESSION "rule 2, ")
+daybook_random_test(finds_wrong_totals ${short_plan} --seeded-bug=totals_stay)
+set_tests_properties(random.finds_wrong_totals PROPERTIES PASS_REGULAR_EXPRESSION "rule 2, totals_differ")
 daybook_random_test(finds_stale_tables ${CMAKE_CURRENT_SOURCE_DIR}/plans/new-statements.json
                     --seeded-bug=statements_uncompared)
 set_tests_properties(random.finds_stale_tables PROPERTIES PASS_REGULAR_EXPRESSION "rule 9, stale_table")

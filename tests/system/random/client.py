@@ -18,7 +18,7 @@ KEY_EXPIRED = "idempotency-key-expired"
 ROUTES = {"view": "/wallets/{wallet}", "book": "/books/{wallet}", "table": "/tables/{wallet}",
           "statement": "/statements/{wallet}?owner={caller}&client_id={client}",
           "history": "/wallets/{wallet}/history?limit=20", "list": "/wallets?sort=-total,owner&limit=6",
-          "search": "/wallets?q={marker}"}
+          "search": "/wallets?q={marker}", "state": "/wallets/{wallet}/state?at={at}"}
 
 
 def rows_in(route: str, wallet: str, body: Any) -> list[Any]:
@@ -115,7 +115,8 @@ class Client:
 
     def read(self, node: Node | None, route: str, wallet: str, after: Write | None = None,
              caller: str = "staff") -> tuple[web.Answer, list[Any]]:
-        path = ROUTES[route].format(wallet=wallet, caller=caller, marker=self.history.markers[wallet][:-2],
+        at = time.strftime("%FT%TZ", time.gmtime(time.time() + (3600 if after else -random.uniform(0, 20))))
+        path = ROUTES[route].format(wallet=wallet, caller=caller, marker=self.history.markers[wallet][:-2], at=at,
                                     client=CLIENTS[owner_of(wallet) if caller == "staff" else caller])
         start, fold = time.monotonic(), self.deployment.fold
         headers = {"Consistency-Token": after.token} if after else {}

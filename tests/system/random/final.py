@@ -13,7 +13,7 @@ import time
 from typing import Any
 
 from stack.base import Problem
-from tests.system.random import labels, safety
+from tests.system.random import labels, safety, screens
 from tests.system.random.client import ROUTES, Client
 from tests.system.random.deployment import EVENTS, tool_problem
 from tests.system.random.history import CLIENTS, Log, log_of
@@ -163,6 +163,7 @@ def check_convergence(workload: Workload, events: list[Any]) -> None:
                 require(functools.partial(row, node, route, wallet))
         for caller in CLIENTS:
             require(functools.partial(total_difference, client, log, node, caller))
+    screens.check_totals_and_filters(client, log)
     require(subscriber)
     check_labels(client, events)
     if deployment.plan.has("topics"):

@@ -10,7 +10,7 @@ import tempfile
 import time
 import traceback
 
-from tests.system.random import final, plan_file
+from tests.system.random import final, plan_file, screens
 from tests.system.random.actions import AFTER_RECOVERY, Operator
 from tests.system.random.backups import Backups
 from tests.system.random.branches import Branches
@@ -88,6 +88,7 @@ class Run:
         self.workload.await_burst(1 if self.plan.rounds else 10)
         self.workload.stop()
         self.liveness.settle()
+        screens.check_live_reads(self.client)
         events = final.await_effects(self.client)
         self.report.note(f"the log is complete, with {len(events)} events")
         try:

@@ -145,7 +145,7 @@ class Workload:
         self.client.send(self.client.new_write(caller, "forget", self._wallet(caller, rng, is_lasting=False)), node)
 
     def _read(self, caller: str, node: Node, rng: random.Random) -> None:
-        route = rng.choice([*self.client.models, "statement", "history", "list", "search"])
+        route = rng.choice([*self.client.models, "statement", "history", "state", "list", "search"])
         write = rng.choice(self.history.acknowledged()[-10:])
         if (erasures := self.history.erasures()) and rng.random() < 0.3:
             write = rng.choice(erasures)

@@ -204,6 +204,9 @@ void AddReads(daybook::App& app) {
   Restrict(app.List<Wallets<W>, v1::WalletState>("/wallets").SortedBy("-total,owner").SearchedBy("email").WithTotal());
   Restrict(app.Query<Wallets<W>, v1::StatementRequest, v1::WalletState>("/statements/{id}", &ReadStatement));
   Restrict(app.History<W>("/wallets/{id}/history"));
+  Restrict(app.StateAt<W>("/wallets/{id}/state"));
+  app.Totals<Wallets<W>>("/totals").By("owner", "email").Sum("total");
+  if (Has("rules")) app.Unprotected().Needs("staff");
   if (Has("projection")) {
     app.Project<Books<W>, W>();
     Restrict(app.View<Books<W>, v1::WalletState>("/books/{id}"));

@@ -23,3 +23,5 @@ set_tests_properties(accounts.api accounts.erasure accounts.kills accounts.demo 
 set_tests_properties(accounts.cluster PROPERTIES TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000)
 set_tests_properties(accounts.erasure accounts.erasure_on_topics PROPERTIES
                      ENVIRONMENT SST_DUMP=$<TARGET_FILE:sst_dump>)
+add_test(NAME accounts.clients COMMAND ${daybook_python} tests.system.accounts.clients_test $<TARGET_FILE:accounts>)
+set_tests_properties(accounts.clients PROPERTIES TIMEOUT 600 LABELS "node;slow")

@@ -63,7 +63,8 @@ struct ProjectionRunner::Impl {
         board(*this->options.clock, this->options.partition, sources.size()) {}
 
   bool KnownElsewhere(std::string_view type) const {
-    if (type == "daybook.v1.Omitted") return true;  // bus::kOmittedType
+    // These are placeholders, and the events of process managers and schedules, which a rollout may be adding.
+    if (type.starts_with("daybook.v1.")) return true;
     for (const auto& worker : workers) {
       if (worker->body().Knows(type)) return true;
     }

@@ -115,6 +115,18 @@ TEST_F(ProjectionRunnerTest, SkipsEventsOfAggregatesThatOthersRead) {
   EXPECT_EQ(runner.Status().front().events, 1u);
 }
 
+// A newer instance of a cluster can write them while this one has no process manager or schedule yet.
+TEST_F(ProjectionRunnerTest, TheFrameworksOwnEventsAreSkipped) {
+  log_.AppendRaw(StreamId("retention", "a"), {{"daybook.v1.ProcessAdvanced", "", ""}});
+  log_.AppendRaw(StreamId("clock", "daily"), {{"daybook.v1.TimePassed", "", ""}});
+  log_.Append("a", {Opened("Ann")});
+  ProjectionRunner runner(log_.store(), *models_, {});
+  ASSERT_TRUE((runner.Add<Tally, Account>()).ok());
+  runner.Start();
+  EXPECT_EQ(runner.WaitUntil("tally.v1", Position(3), absl::Seconds(30)), absl::OkStatus());
+  EXPECT_EQ(RowOf(*models_, "tally.v1", "events"), "1");
+}
+
 TEST_F(ProjectionRunnerTest, AnEventOfUnknownTypeStopsItWithPositionStreamAndType) {
   log_.Append("a", {Opened("Ann")});
   log_.AppendRaw(StreamId("tagging", "t"), {{"daybook_test.v1.Tagged", "", ""}});

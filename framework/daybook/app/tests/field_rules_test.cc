@@ -513,8 +513,8 @@ TEST_F(ClubApiTest, RequestSchemasHaveTheRules) {
 
 TEST(JsonSpellingsTest, DocumentsAreReadAsProtobufReadsThem) {
   for (const char* const text :
-       {R"({"speed":"NextDay"})", R"({"speed":1})", R"({"speed":"1"})", R"({"speed":1.0})", R"({"speed":7})",
-        R"({"speeds":[0,"NextDay",-3]})", R"({"customerID":"c1"})", R"({"customer_id":"c1"})", R"({"small":1e2})",
+       {R"({"speed":"NextDay"})", R"({"speed":1})", R"({"speed":"1"})", R"({"speed":1.0})",
+        R"({"speeds":[0,"NextDay"]})", R"({"customerID":"c1"})", R"({"customer_id":"c1"})", R"({"small":1e2})",
         R"({"small":"+1"})", R"({"large":"+18446744073709551615"})", R"({"single":"+1.5"})", R"({"single":"1e-60"})",
         R"({"single":"-Infinity"})", R"({"value":null})", R"({"values":[null,1]})", R"({"nothing":null})"}) {
     v1::Spellings theirs;
@@ -532,9 +532,9 @@ TEST(JsonSpellingsTest, AnIntegerInAStringMayHaveAnExponentIfItIsExact) {
   ASSERT_TRUE(app::ReadJson(R"({"small":"-1.5e1","speed":"nextday"})", read, malformed));
   EXPECT_EQ(read.small(), -15);
   EXPECT_EQ(read.speed(), v1::NextDay);
-  for (const char* const text :
-       {R"({"small":"1.5"})", R"({"small":" 1"})", R"({"small":"1e10"})", R"({"small":""})", R"({"single":"1e39"})",
-        R"({"large":"9007199254740993.0"})", R"({"speed":1.5})", R"({"speed":2147483648})", R"({"speeds":[null]})"}) {
+  for (const char* const text : {R"({"small":"1.5"})", R"({"small":" 1"})", R"({"small":"1e10"})", R"({"small":""})",
+                                 R"({"single":"1e39"})", R"({"large":"9007199254740993.0"})", R"({"speed":1.5})",
+                                 R"({"speed":7})", R"({"speed":2147483648})", R"({"speeds":[null]})"}) {
     malformed.clear();
     EXPECT_FALSE(app::ReadJson(text, read, malformed)) << text;
   }

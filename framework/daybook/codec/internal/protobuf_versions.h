@@ -9,7 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "google/protobuf/descriptor.h"
 #include "google/protobuf/io/tokenizer.h"
 #include "google/protobuf/stubs/common.h"
 
@@ -33,15 +32,6 @@ class ParseErrors final : public google::protobuf::io::ErrorCollector {
 
   std::string text_;
 };
-
-// Returns true if a field of this type can hold only its declared values, as in proto2.
-inline bool IsClosed(const google::protobuf::EnumDescriptor& type) {
-#if GOOGLE_PROTOBUF_VERSION >= 4022000
-  return type.is_closed();
-#else
-  return type.file()->syntax() != google::protobuf::FileDescriptor::SYNTAX_PROTO3;
-#endif
-}
 
 }  // namespace daybook::codec::internal
 

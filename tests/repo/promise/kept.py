@@ -106,7 +106,8 @@ def differences(then, status, headers, body):
             old.pop("detail", None)  # text for humans
         found += lost(old, json.loads(body))
     for name, key in (("ETag", "etag"), ("X-Total-Count", "total")):
-        found += [] if headers.get(name) == then[key] else [f"{name} {headers.get(name)}, was {then[key]}"]
+        is_new = name == "ETag" and then[key] is None  # a response may gain a tag
+        found += [] if is_new or headers.get(name) == then[key] else [f"{name} {headers.get(name)}, was {then[key]}"]
     return found
 
 

@@ -1,7 +1,10 @@
 // Tests App::Totals. ListModelTest compares random totals with a naive model.
+#include <sstream>
 #include <string>
+#include <vector>
 
 #include "daybook/app/tests/courses.h"
+#include "daybook/host/internal/plan_upgrade.h"
 
 namespace daybook::app::owned {
 namespace {
@@ -26,6 +29,14 @@ class TotalsTest : public CoursesTest {
     Put("2", R"("starts_at":"2026-10-01T00:00:00Z","seats":5,"price":0.25,"tenant":"globex")");
     Put("3", R"("starts_at":"2026-11-01T00:00:00Z","seats":7)");
   }
+  std::string Plan(const App& app) {
+    running_.reset();
+    Settings settings = settings_;
+    settings.plan_upgrade = directory_.path();
+    std::ostringstream out;
+    EXPECT_EQ(internal::PrintUpgradePlan(internal::PartsOf(app), {}, settings, out), absl::OkStatus());
+    return out.str();
+  }
   std::vector<std::string> Seats(const std::string& target, const Headers& headers = As("*")) {
     return FieldOfItems(Get(target, headers), "seats");
   }
@@ -46,8 +57,10 @@ TEST_F(TotalsTest, FollowChangedAndDeletedRows) {
 TEST_F(TotalsTest, AreBuiltForExistingRowsAndAfterTheirDeclarationChanges) {
   Start(CourseApp());
   PutThreeCourses();
+  EXPECT_THAT(Plan(ReportApp()), HasSubstr("rebuild: the indexes and totals of courses.v1"));
   Start(ReportApp());
   EXPECT_THAT(Seats("/reports"), ElementsAre("15", "7"));
+  EXPECT_THAT(Plan(ReportApp()), HasSubstr("found no rebuild"));
   App app = CourseApp();
   Start(app.Totals<Courses>("/reports").By(totals::Year("starts_at")).Sum("seats").Totals<Courses>("/count"));
   EXPECT_THAT(Seats("/reports"), ElementsAre("22"));
@@ -100,7 +113,7 @@ TEST_F(TotalsTest, WrongDeclarationsAreRefused) {
     return Refusal(declare(app.Totals<Courses>("/reports")));
   };
   EXPECT_THAT(refusal([](App& app) -> App& { return app.By("starts_at"); }), HasSubstr("Day, Month or Year"));
-  EXPECT_THAT(refusal([](App& app) -> App& { return app.By(Month("title")); }), HasSubstr("grouped by title"));
+  EXPECT_THAT(refusal([](App& app) -> App& { return app.By(Month("title")); }), HasSubstr("only a Timestamp"));
   EXPECT_THAT(refusal([](App& app) -> App& { return app.By("topics"); }), HasSubstr("grouped by topics"));
   EXPECT_THAT(refusal([](App& app) -> App& { return app.Sum("title"); }), HasSubstr("cannot sum title"));
   EXPECT_THAT(refusal([](App& app) -> App& { return app.By("seats").Sum("seats"); }), HasSubstr("two results"));

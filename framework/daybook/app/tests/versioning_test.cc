@@ -233,8 +233,13 @@ class VersioningTest : public ::testing::Test {
     return testing::Eventually([&] { return engine_->store().Head(stream)->revision != Revision(); });
   }
   boost::json::array Poll(const std::string& query) {
-    const auto reply = http::testing::Client(running_->http_port(), absl::Minutes(1)).Get("/events?wait=0" + query);
-    return boost::json::parse(reply->body).at("events").as_array();
+    http::testing::Reply reply;
+    // A subscriber gets 503 until the read models have caught up.
+    EXPECT_TRUE(testing::Eventually([&] {
+      reply = http::testing::Client(running_->http_port(), absl::Minutes(1)).Get("/events?wait=0" + query).value();
+      return reply.status != 503;
+    }));
+    return boost::json::parse(reply.body).at("events").as_array();
   }
   std::string Events(std::vector<std::string> arguments) {
     arguments.push_back(running_ == nullptr ? data_ : absl::StrCat("127.0.0.1:", running_->admin_port()));

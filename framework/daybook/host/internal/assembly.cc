@@ -141,7 +141,8 @@ absl::Status CheckMethodsAreServed(const Routes& routes, std::size_t first_custo
   if (names.empty() || routes.edges->grpc_address.empty()) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
       "no route has the request and response types of these gRPC methods: ", absl::StrJoin(names, ", "),
-      ". Declare their routes, or correct or remove the methods. Another program's service needs its own .proto file"));
+      ". Declare their routes, or correct or remove the methods. Another program's service needs its own .proto file. "
+      "The items of totals need exactly the group's fields, count, and the summed fields"));
 }
 
 }  // namespace daybook::app::internal

@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/api/internal/lists/list_index.h"
 #include "daybook/app/internal/erasure_rule.h"
 #include "daybook/app/internal/upgrade_planner.h"
 #include "daybook/base/reason.h"
@@ -96,12 +97,11 @@ absl::StatusOr<Findings> PlanEvents(const UpgradeCheck& check) {
   return findings;
 }
 
-absl::StatusOr<Findings> PlanFolds(const ServiceParts& parts, const ScratchData& data,
-                                   const PlacementGuard& placement) {
-  Findings findings;
+absl::StatusOr<Findings> PlanRows(const ServiceParts& parts, const ScratchData& data, const PlacementGuard& placement) {
   const FoldRecord record = FoldRecord::Read(*data.path);
   projection::ProjectionRunner runner(data.logs, *data.read_models, {});  // it never starts
   DAYBOOK_RETURN_IF_ERROR(AddModels(parts, *data.read_models, runner));
+  DAYBOOK_ASSIGN_OR_RETURN(Findings findings, PlanIndexes(parts, runner));
   runtime::StandingPartition idle({}, *data.logs.front());  // it only owns the aggregates' operations
   for (const AggregatePart& aggregate : parts.aggregates) {
     const auto* const ops = aggregate.open(idle)->ops();
@@ -156,7 +156,7 @@ absl::Status PrintUpgradePlan(const ServiceParts& parts, const std::vector<std::
   DAYBOOK_RETURN_IF_ERROR(
       AddFindings(PlanHandlers(parts, extensions, data.logs, *data.read_models, check.accepted), findings));
   DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanModels(parts, *data.read_models), findings));
-  DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanFolds(parts, data, placement), findings));
+  DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanRows(parts, data, placement), findings));
   DAYBOOK_RETURN_IF_ERROR(AddFindings(PlanErasure(parts, extensions, data.logs), findings));
   for (const auto& extension : extensions) {
     if (auto* const planner = dynamic_cast<UpgradePlanner*>(extension.get()))

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "daybook/api/internal/lists/text_folding.h"
 #include "daybook/api/internal/reads.h"
 #include "daybook/app/message_json.h"
@@ -112,7 +113,13 @@ absl::Status SetFromParameter(const FieldDescriptor& field, std::string_view par
                               Message& message) {
   if (field.message_type() == nullptr) {
     if (SetFromText(field, text, message)) return absl::OkStatus();
-    return BadParameter(parameter, "the field cannot have this value.");
+    std::string advice = "the field cannot have this value.";
+    for (int i = 0; field.enum_type() != nullptr && i < field.enum_type()->value_count(); ++i) {
+      absl::StrAppend(&advice, i == 0 ? " It has the values " : ", ", field.enum_type()->value(i)->name(),
+                      i + 1 == field.enum_type()->value_count() ? "." : "");
+    }
+    if (text.contains(',')) advice += " For several values, repeat the parameter.";
+    return BadParameter(parameter, advice);
   }
   Message& time = field.is_repeated() ? *message.GetReflection()->AddMessage(&message, &field)
                                       : *message.GetReflection()->MutableMessage(&message, &field);

@@ -19,6 +19,7 @@
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/internal/row_writer.h"
+#include "daybook/projection/internal/keys.h"
 #include "daybook/projection/internal/runner_access.h"
 
 namespace daybook::app::internal {
@@ -224,6 +225,20 @@ class ModelIndex {
   std::map<std::string, TotalsFields> totals_;     // by definition
 };
 
+// Returns them by the first version of each read model.
+absl::StatusOr<std::map<std::string, ModelIndex>> DeclaredIndexes(const ServiceParts& parts) {
+  std::map<std::string, ModelIndex> by_model;
+  for (const ViewPart& view : parts.views) {
+    DAYBOOK_ASSIGN_OR_RETURN(const ListFields list, ListFields::Of(parts, view));
+    ModelIndex& index = by_model[parts.FirstVersionOf(view.model)];
+    index.Add(list);
+    if (view.kind != ViewPart::Kind::kTotals) continue;
+    DAYBOOK_ASSIGN_OR_RETURN(const TotalsFields totals, TotalsFields::Of(parts, view));
+    index.Add(totals);
+  }
+  return by_model;
+}
+
 }  // namespace
 
 std::string TypedNamesOf(const ListFields::Fields& fields) {
@@ -236,15 +251,7 @@ std::string TypedNamesOf(const ListFields::Fields& fields) {
 }
 
 absl::Status AddIndexes(const ServiceParts& parts, projection::ProjectionRunner& runner) {
-  std::map<std::string, ModelIndex> by_model;
-  for (const ViewPart& view : parts.views) {
-    DAYBOOK_ASSIGN_OR_RETURN(const ListFields list, ListFields::Of(parts, view));
-    ModelIndex& index = by_model[parts.FirstVersionOf(view.model)];
-    index.Add(list);
-    if (view.kind != ViewPart::Kind::kTotals) continue;
-    DAYBOOK_ASSIGN_OR_RETURN(const TotalsFields totals, TotalsFields::Of(parts, view));
-    index.Add(totals);
-  }
+  DAYBOOK_ASSIGN_OR_RETURN(auto by_model, DeclaredIndexes(parts));
   for (const std::string& model : runner.Names()) {
     const ModelIndex& index = by_model[parts.FirstVersionOf(model)];
     projection::internal::RowIndex stored = {index.Definition(), std::bind_front(&ModelIndex::EntriesOf, index),
@@ -253,6 +260,25 @@ absl::Status AddIndexes(const ServiceParts& parts, projection::ProjectionRunner&
     if (!stored.definition.empty()) projection::internal::RunnerAccess::Index(runner, model, stored);
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<Findings> PlanIndexes(const ServiceParts& parts, const projection::ProjectionRunner& runner) {
+  DAYBOOK_ASSIGN_OR_RETURN(auto by_model, DeclaredIndexes(parts));
+  Findings findings;
+  for (const std::string& name : runner.ServedNames()) {
+    DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, runner.Model(name));
+    // A model that is new, or known to be wrong, is built whole.
+    if (model.ReachedPosition().value_or(Position()) == Position()) continue;
+    const std::string mark = model.Get(projection::internal::kIndexMarkKey).value_or(std::nullopt).value_or("");
+    std::string_view rest = mark;
+    std::string_view stored;
+    if (!ConsumeLengthPrefixed(rest, stored)) stored = "";
+    if (stored == by_model[parts.FirstVersionOf(name)].Definition()) continue;
+    findings.push_back({Finding::Action::kRebuild,
+                        absl::StrCat("the indexes and totals of ", name,
+                                     ", because their declarations have changed. Its routes return 503 meanwhile")});
+  }
+  return findings;
 }
 
 std::string TermOf(const FieldDescriptor& field, const Message& example) {

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "daybook/api/internal/lists/list_fields.h"
+#include "daybook/app/internal/finding.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/projection/internal/row_index.h"
 #include "daybook/projection/projector.h"
@@ -25,6 +27,9 @@ std::string TypedNamesOf(const ListFields::Fields& fields);
 // Gives every version of a read model the indexes of all its lists and totals. Fails like ListFields::Of and
 // TotalsFields::Of.
 absl::Status AddIndexes(const ServiceParts& parts, projection::ProjectionRunner& runner);
+
+// Names the indexes that a start would rebuild. The runner has the read models, and has not started.
+absl::StatusOr<Findings> PlanIndexes(const ServiceParts& parts, const projection::ProjectionRunner& runner);
 
 // Returns the term of the rows whose `field` has the value that it has in `example`, or its only element there.
 std::string TermOf(const FieldDescriptor& field, const Message& example);

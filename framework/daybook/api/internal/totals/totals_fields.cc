@@ -31,13 +31,21 @@ absl::Status CheckNameIsFree(const ViewPart& view, const TotalsFields& totals, c
                                       ". Name each field once, and rename a field that is called count"));
 }
 
+// Returns "" if the rows can be grouped so.
+std::string WhyNoGroup(const Message& type, const FieldDescriptor* field, TotalsFields::Period period) {
+  if (field == nullptr) return absl::StrCat(type.GetTypeName(), " has no such field");
+  if (field->is_repeated() || !TakesParameter(*field) || HasRealSum(*field)) {
+    return "name a singular text, enum, integer, bool or Timestamp field";
+  }
+  const bool is_time = field->message_type() != nullptr;
+  if (is_time == (period != TotalsFields::Period::kNone)) return "";
+  return is_time ? "name its Day, Month or Year" : "only a Timestamp has periods. Pass the name alone";
+}
+
 absl::Status AddGroupField(const ViewPart& view, const totals::Group& group, TotalsFields& totals) {
   const FieldDescriptor* const field = view.type->GetDescriptor()->FindFieldByName(group.field);
-  if (field == nullptr || field->is_repeated() || !TakesParameter(*field) || HasRealSum(*field) ||
-      (field->message_type() != nullptr) != (group.period != TotalsFields::Period::kNone)) {
-    return BadTotals(view, absl::StrCat("cannot be grouped by ", group.field,
-                                        ": name a singular text, enum, integer or bool field of ",
-                                        view.type->GetTypeName(), ", or the Day, Month or Year of a Timestamp"));
+  if (const std::string why = WhyNoGroup(*view.type, field, group.period); !why.empty()) {
+    return BadTotals(view, absl::StrCat("cannot be grouped by ", group.field, ": ", why));
   }
   DAYBOOK_RETURN_IF_ERROR(CheckNameIsFree(view, totals, *field));
   totals.order.push_back({field, SortDirection::kAscending});

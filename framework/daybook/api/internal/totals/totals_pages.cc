@@ -32,7 +32,8 @@ absl::Status CheckTotalsFilter(const TotalsFields& totals, const std::string& na
   const std::optional<TotalsFields::Period> period = totals.PeriodOf(field);
   if (!period) {
     if (totals.owner != nullptr && name == totals.owner->name()) return absl::OkStatus();
-    return BadParameter(name, "totals can be filtered only by the fields of their groups, and by their owner.");
+    return BadParameter(name,
+                        "totals can be filtered only by the fields of their groups, and by the owner's exact value.");
   }
   if (*period == TotalsFields::Period::kNone || name.ends_with(kEmptyOperator)) return absl::OkStatus();
   const std::unique_ptr<Message> example(totals.type->New());

@@ -38,7 +38,7 @@ namespace {
 using transfers::tests::Mix;
 using transfers::tests::Seen;
 
-// Banks that use HTTP or Kafka. transfers/tests/banks.h describes the methods.
+// Banks that use HTTP or Kafka. examples/transfers/tests/banks.h describes the methods.
 template <class T>
 concept Banks = requires(T& banks, std::size_t number, absl::Duration time) {
   banks.Send(number, time);

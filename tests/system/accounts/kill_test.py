@@ -22,7 +22,8 @@ from tests.data_fault import data_fault
 from tests.system.accounts import checks, workload
 
 ERRATIC = Faults(down=0.08, slow=0.08, refusing=0.08)
-PENDING = re.compile(r"^\w*process_(?:\w+_waiting|deadlines)\{.*\} (\S+)$", re.MULTILINE)
+# The retention's timers wait for years.
+PENDING = re.compile(r"^\w*process_(?:\w+_waiting|deadlines(?!.*retention))\{.*\} (\S+)$", re.MULTILINE)
 
 
 class Run:

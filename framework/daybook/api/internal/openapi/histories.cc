@@ -14,7 +14,7 @@ json::object DateTimeSchema() { return {{"type", "string"}, {"format", "date-tim
 
 // A generated client that ignores the discriminator tries each schema in turn, so `type` admits only one value.
 json::object HistoryItemOf(const pb::Descriptor& event, Schemas& schemas) {
-  const std::string name(event.full_name());
+  const std::string_view name = event.full_name();
   json::array only_name;
   only_name.emplace_back(name);
   json::object properties = {{"revision", json::object{{"type", "integer"}}},
@@ -25,7 +25,7 @@ json::object HistoryItemOf(const pb::Descriptor& event, Schemas& schemas) {
                              {"event", schemas.RefTo(event)}};
   json::array required;
   for (const auto& property : properties) required.emplace_back(property.key());
-  return schemas.Add(name + ".HistoryItem",
+  return schemas.Add(std::string(name) + ".HistoryItem",
                      {{"type", "object"}, {"required", std::move(required)}, {"properties", std::move(properties)}});
 }
 

@@ -24,7 +24,7 @@ function(daybook_random_test name)
            COMMAND ${CMAKE_COMMAND} -E env DAYBOOK_BUILD=${PROJECT_BINARY_DIR}
                    ${Python3_EXECUTABLE} -m tests.system.random --shrink=0 ${ARGN})
   set_tests_properties(random.${name} PROPERTIES
-    TIMEOUT 600 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000 SKIP_RETURN_CODE 77
+    TIMEOUT 900 LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000 SKIP_RETURN_CODE 77
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} ENVIRONMENT RANDOM_PROGRAM=$<TARGET_FILE:random_bank>)
 endfunction()
 

@@ -61,9 +61,10 @@ def filter_difference(client: Client, log: Log, node: Node, caller: str) -> str:
 
 
 def check_totals_and_filters(client: Client, log: Log) -> None:
+    """Every process already has all rows, so these need no time for a recovery."""
     for node, caller in itertools.product(client.deployment.nodes, CLIENTS):
-        client.report.require(2, "totals_differ", functools.partial(totals_difference, client, log, node, caller))
-        client.report.require(2, "filter_differs", functools.partial(filter_difference, client, log, node, caller))
+        for symptom, difference in (("totals_differ", totals_difference), ("filter_differs", filter_difference)):
+            client.report.require(2, symptom, functools.partial(difference, client, log, node, caller), 8 * SESSION_S)
 
 
 def live_read(client: Client, node: Node, caller: str, path: str) -> Callable[[int], web.Answer]:

@@ -128,7 +128,7 @@ double ExactSums::Real(std::size_t index) const {
   const ExactSum& sum = impl_->sums[index];
   if (sum.not_finite != 0) return std::numeric_limits<double>::quiet_NaN();
   if (sum.units == 0) return 0;
-  // The leading 64 bits round as all of them would, if the last one stands for every dropped bit.
+  // Keep the leading 64 bits, with a sticky bit for the dropped ones, so that the conversion rounds correctly.
   const BigInteger magnitude = abs(sum.units);
   const unsigned dropped = std::max(static_cast<unsigned>(msb(magnitude)), 63U) - 63U;
   const auto leading = (magnitude >> dropped).convert_to<std::uint64_t>() | (lsb(magnitude) < dropped ? 1U : 0U);

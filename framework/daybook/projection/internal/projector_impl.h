@@ -63,7 +63,7 @@ struct ProjectionRunner::Impl {
         board(*this->options.clock, this->options.partition, sources.size()) {}
 
   bool KnownElsewhere(std::string_view type) const {
-    // These are placeholders, and the events of process managers and schedules, which a rollout may be adding.
+    // The framework's own types are always known, because a rollout may be adding a process manager or schedule.
     if (type.starts_with("daybook.v1.")) return true;
     for (const auto& worker : workers) {
       if (worker->body().Knows(type)) return true;

@@ -34,7 +34,7 @@ class ChangeSignal {
   // Gets the name of a read model's version. No subjects means that any row may have changed. It must not block.
   using Listener = std::function<void(std::string_view model, std::span<const Subject> subjects)>;
 
-  // Once this returns, the previous listener is no longer called.
+  // Replaces the listener, and waits for any call of the previous one.
   void SetListener(Listener listener) ABSL_LOCKS_EXCLUDED(mu_);
 
   // Projections collect subjects only while somebody waits.

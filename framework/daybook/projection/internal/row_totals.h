@@ -62,7 +62,7 @@ struct GroupTotal {
 // Thread safety: one thread. The snapshot outlives it.
 class TotalsCursor {
  public:
-  // Selects the positions in [begin, end). An empty `end` is no bound.
+  // Selects the positions in [begin, end). An empty `end` is unbounded.
   static absl::StatusOr<TotalsCursor> Open(const ReadModel& snapshot, const std::vector<std::string>& terms,
                                            std::string_view begin, std::string_view end);
 

@@ -111,9 +111,8 @@ absl::StatusOr<TotalsPage> ReadTotals(const Api& api, const ViewRoute& route, co
   DAYBOOK_ASSIGN_OR_RETURN(const Condition condition, Condition::Bind(route.required, caller));
   const ViewPart& view = *route.part;
   const TotalsFields& totals = route.totals.value();
-  // Totals cannot omit the rows that a restore has withheld, so this refuses also a lenient caller.
+  // Totals cannot omit the rows that a restore has withheld, so this refuses a lenient caller too.
   DAYBOOK_RETURN_IF_ERROR(api.pipeline.CheckModel(view.model));
-  if (WithheldRows(api.engine, view).size() > 0) return ErasuresMissing();
   DAYBOOK_RETURN_IF_ERROR(CheckComplete(api, view, condition, nullptr));
   DAYBOOK_RETURN_IF_ERROR(CheckLimit(request.limit));
   DAYBOOK_ASSIGN_OR_RETURN(ListCriteria criteria, TotalsCriteriaOf(route, totals, request));

@@ -23,7 +23,7 @@ struct TotalsItem {
 
 struct TotalsPage {
   std::vector<TotalsItem> items;
-  std::string next_cursor;  // "" = there is no more
+  std::string next_cursor;  // empty on the last page
 };
 
 // Returns the next groups that meet the filters, with the rows that the caller may read. Fails like ReadPage.

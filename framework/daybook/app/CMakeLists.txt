@@ -2,11 +2,12 @@
 # library, and implement the rest of its headers.
 daybook_module(app
   HEADERS admin_protection.h answers.h app.h caller.h embedded.h engine.h extension.h host.h json_calls.h local_only.h
-          long_reads.h message_json.h pipeline.h ports.h query.h schedule.h settings.h ticks.h internal/admin_server.h
+          long_reads.h message_json.h pipeline.h ports.h query.h requests.h schedule.h settings.h ticks.h internal/admin_server.h
           internal/checkpoints.h internal/conditions.h internal/data_directory.h internal/data_wait.h
           internal/declaration_checks.h internal/edge_settings.h internal/engine_hooks.h internal/erased_data.h
           internal/event_parts.h internal/health_watch.h internal/history.h internal/identifiers.h internal/operation.h
-          internal/query_part.h internal/roles.h internal/service_parts.h internal/shared_log.h internal/write_head.h
+          internal/query_part.h internal/request_parts.h internal/roles.h
+          internal/service_parts.h internal/shared_log.h internal/write_head.h
           internal/access/admission.h
   SOURCES admin_protection.cc admin_settings.cc answers.cc caller.cc extension.cc json_calls.cc local_only.cc
           long_reads.cc message_json.cc ports.cc schedule.cc settings.cc settings_for_tests.cc ticks.cc
@@ -22,7 +23,8 @@ daybook_module(app
           internal/access/operator_gate.cc internal/access/policy.cc internal/access/query_condition.cc
           internal/json/base64.cc internal/json/canonical_json.cc internal/json/flat_json.cc
           internal/json/json_fields.cc internal/json/json_text.cc internal/json/masked_json.cc
-          internal/json/status_json.cc internal/metrics/answer_metrics.cc internal/metrics/lag_board.cc
+          internal/json/status_json.cc internal/json/wire_json.cc
+          internal/metrics/answer_metrics.cc internal/metrics/lag_board.cc
           internal/schemas/model_records.cc internal/schemas/row_schemas.cc internal/schemas/schema_changes.cc
           internal/schemas/schema_version.cc internal/schemas/schemas.cc
   PUBLIC daybook::base daybook::bus_runtime daybook::codec daybook::grpc daybook::http daybook::observe

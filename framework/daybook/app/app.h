@@ -22,6 +22,7 @@
 #include "daybook/app/internal/declaration_checks.h"
 #include "daybook/app/internal/service_parts.h"
 #include "daybook/app/query.h"
+#include "daybook/app/requests.h"
 #include "daybook/app/schedule.h"
 #include "daybook/app/settings.h"
 #include "daybook/codec/internal/row_writer.h"
@@ -178,6 +179,38 @@ class App {
   template <Aggregate A, class C>
   App& Command(http::Method method, std::string_view path);
 
+  // Makes the most recently declared Command take a request of the API's own, and converts that to its command:
+  //
+  //   app.Command<Payee, v1::Register>(Method::kPost, "/payees").From(ToRegister, {.body = "payee"});
+  //
+  // `to_command` returns the command, or a CommandOr. The route responds with the View at the aggregate's path, which
+  // ends with {id}. docs/guides/resource-apis.md has the rules.
+  template <class Request, class Result>
+  App& From(Result (*to_command)(const Request&), RequestOptions options = {}) {
+    return AddRequest(app::internal::RequestPartOf(to_command, std::move(options)));
+  }
+
+  // Like the above, but the command gets the request's fields of the same names (codec/copy_fields.h).
+  template <class Request>
+  App& From(RequestOptions options = {}) {
+    return AddRequest({&Request::default_instance(), nullptr, nullptr, std::move(options)});
+  }
+
+  // Adds a check to the declared routes of the command C, for a rule that needs more than the aggregate's state.
+  // `guard_of(Engine&, id)` returns a StatusOr of a function that takes the state. If that function returns an error,
+  // the request fails with it, and no outcome is stored. Neither function may block for long.
+  template <Aggregate A, class C, class GuardOf>
+  App& Guard(GuardOf guard_of) {
+    using app::internal::StateGuard;
+    return AddGuard(A::kCategory, C::default_instance(),
+                    [guard_of](app::Engine& engine, std::string_view id) -> absl::StatusOr<StateGuard> {
+                      DAYBOOK_ASSIGN_OR_RETURN(auto guard, guard_of(engine, id));
+                      return [guard](const google::protobuf::Message& state) -> absl::Status {
+                        return guard(static_cast<const typename A::State&>(state));
+                      };
+                    });
+  }
+
   // Adds a route that returns one row of P's read model. M is in P::RowMessage, and the row's key is the Key of
   // the path's variables. If M has a field `version`, that field is the ETag: set it to the event's revision.
   template <class P, class M>
@@ -248,6 +281,19 @@ class App {
     return *this;
   }
 
+  // Adds a GET route whose response depends only on its request, such as a table of rules. Every caller may use it.
+  // `handler` is called concurrently, and must not block.
+  template <class Request, class Response>
+  App& Lookup(std::string_view path, absl::StatusOr<Response> (*handler)(const Request&)) {
+    parts_.queries.push_back(app::internal::LookupPartOf(path, handler));
+    parts_.NoteRoute(app::internal::ServiceParts::Route::kQuery);
+    return *this;
+  }
+
+  // Declares that the most recently declared asynchronous Query is about one row: the row of the View whose path its
+  // own is below. Its handler runs only if the caller can read that row. Otherwise the request fails as the View does.
+  App& BelowView();
+
   // Lets the handler of the most recently declared Query read the rows of P too. No two of its read models may have the
   // same row type. A consistency token applies to all of them.
   template <class P>
@@ -260,7 +306,43 @@ class App {
   // the ETag still use the whole row. For a repeated field, a View's last variable selects the element with that `id`:
   //
   //   app.View<Directory, v1::Entry>("/payees/{id}/accounts/{account_id}").Showing("accounts");
+  //
+  // A View can also name a nested field, as in "payee.accounts".
   App& Showing(std::string_view field);
+
+  // Gives the most recently declared List the parameters of a request message, instead of those of its rows' fields.
+  // `to_filters` turns them into filters on the rows, so it can normalise values and add defaults. A request that names
+  // a client in the owner field fails with CLIENT_NOT_ALLOWED unless the caller may read that client.
+  template <class Request>
+  App& FilteredBy(ListFilters (*to_filters)(const Request&)) {
+    return AddFilters({&Request::default_instance(), [to_filters](const google::protobuf::Message& request) {
+                         return to_filters(static_cast<const Request&>(request));
+                       }});
+  }
+
+  // Makes the most recently declared List respond to browsers with the HTML that `render` returns. That function must
+  // escape the items' text. The page can have inline styles, but no scripts.
+  template <class Item>
+  App& WithPage(std::string (*render)(const ListPage<Item>&)) {
+    return AddHtml(app::internal::HtmlPartOf(render));
+  }
+
+  // Replaces the error NOT_FOUND of the declared routes. T is a view's row type, the type of an element that a view
+  // shows, or an aggregate. The aggregate's error is for a write whose If-Match finds no aggregate.
+  template <class T>
+  App& IfMissing(std::string_view reason, std::string_view message) {
+    if constexpr (std::is_base_of_v<google::protobuf::Message, T>) {
+      return AddMissing("", &T::default_instance(), reason, message);
+    } else {
+      return AddMissing(T::kCategory, nullptr, reason, message);
+    }
+  }
+
+  // Declares that these variables of all paths are UUIDs, so callers may write them in upper case too.
+  App& Uuids(std::initializer_list<std::string_view> variables);
+
+  // Sets the domain in the ErrorInfo of the declared gRPC methods. By default, it is the service's name.
+  App& ErrorDomain(std::string_view domain);
 
   // Makes the most recently declared Command refuse a request without If-Match, as every PATCH does.
   App& RequiresIfMatch();
@@ -307,6 +389,14 @@ class App {
   // Restricts the most recently declared route to callers with this role, in addition to the owner rules. It also
   // restricts every other route to the same command or the same read. Several calls require all of their roles.
   App& Needs(std::string_view role);
+
+  // Restricts the most recently declared Command to callers who may write every client.
+  App& NeedsAllClients();
+
+  // Lets a service with OwnedBy or Needs start without a source of rights, as long as its API listens on loopback.
+  // Every caller then has all rights. If the settings name only the headers for clients, a caller who may write every
+  // client has every role, and other callers have none.
+  App& WithDefaultRights();
 
   // Like Needs, but the rule can have alternatives, and can admit the caller whom the data names:
   //
@@ -395,6 +485,12 @@ class App {
   absl::Status Run(const app::Settings& settings) const;
   template <class P, class M>
   App& AddView(app::internal::ViewPart::Kind kind, std::string_view path);
+  App& AddRequest(app::internal::RequestPart request);
+  App& AddGuard(std::string_view category, const google::protobuf::Message& command, app::internal::GuardFactory guard);
+  App& AddFilters(app::internal::FilterPart filters);
+  App& AddHtml(app::internal::HtmlPart html);
+  App& AddMissing(std::string_view category, const google::protobuf::Message* type, std::string_view reason,
+                  std::string_view message);
   App& AddHistory(app::internal::HistoryPart history);
   App& AddGroups(const std::vector<totals::Group>& groups);
   App& AddSums(const std::vector<std::string_view>& fields);

@@ -73,8 +73,8 @@ class Extension {
   // Adds the extension's routes and gRPC services. The extension owns the services.
   virtual absl::Status Serve(const ApiContext& context, http::Router& router, std::vector<rpc::ServiceEntry>& services);
 
-  // Describes the extension's routes for /openapi.json, as a JSON object from paths to OpenAPI path items. It may be
-  // called before Serve.
+  // Describes the extension's routes for /openapi.json, as a JSON object from paths to OpenAPI path items. Its member
+  // `x-schemas` can hold the component schemas that they refer to. It may be called before Serve.
   virtual std::string OpenApiPaths() const { return "{}"; }
 };
 

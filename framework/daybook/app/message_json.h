@@ -18,7 +18,7 @@ class Message;
 
 namespace daybook::app {
 
-// Converts between protobuf messages and the JSON of an API. Any protobuf JSON parser accepts the output of AppendJson.
+// Converts between protobuf messages and the JSON of an API. By default, it is protobuf's JSON mapping.
 //
 //   Register command;
 //   std::vector<Violation> malformed;
@@ -42,7 +42,8 @@ bool SetFromText(const google::protobuf::FieldDescriptor& field, std::string_vie
                  google::protobuf::Message& message);
 
 // Appends the message as JSON, with every field under its name in the .proto file. Absent messages and optional values
-// are null, numbers are JSON numbers, enums are names, and bytes are base64.
+// are null, numbers are JSON numbers, enums are names, and bytes are base64. The options daybook.v1.api and
+// daybook.v1.plain_json change that.
 void AppendJson(const google::protobuf::Message& message, std::string& out);
 
 // Converts a serialized message to JSON, as AppendJson does. Returns nullopt if this program does not know the type, or

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -27,12 +26,7 @@ class PipelineAccess;
 }  // namespace internal
 
 struct PipelineOptions {
-  std::string service;        // AppInfo::name; command ids, generated keys and tokens depend on it
-  std::string category = {};  // limits FindOperation to one aggregate; "" = all
-  // Replaces the messages of the pipeline's errors, by reason. "{}" stands for the read model or the current ETag.
-  std::map<std::string, std::string> messages = {};
-  // If not OK, the error for every precondition that fails because the aggregate does not exist.
-  absl::Status not_found = {};
+  std::string service;  // AppInfo::name; command ids, generated keys and tokens depend on it
 };
 
 // Everything about a write except its command.
@@ -43,6 +37,7 @@ struct Write {
   Preconditions conditions = {};
   Prefer prefer = {};               // an unknown read model stands for all
   std::string response_model = {};  // the read model that the response comes from; every wait includes it
+  absl::Status not_found = {};      // if not OK, the error of a precondition that finds no aggregate
 };
 
 // A stored outcome, which may be a rejection.

@@ -1,13 +1,14 @@
 daybook_module(base
-  HEADERS clock.h config.h hash.h log.h quick_mutexes.h reason.h status.h strings.h uuid_source.h internal/check.h
-          internal/embedding.h internal/peer_secret.h internal/rate_limiter.h internal/tls.h
-  SOURCES clock.cc config.cc hash.cc log.cc proxy_flag.cc quick_mutexes.cc reason.cc status.cc strings.cc uuid_source.cc
+  HEADERS clock.h config.h hash.h log.h quick_mutexes.h reason.h secret_file.h status.h strings.h url.h uuid_source.h
+          internal/check.h internal/embedding.h internal/peer_secret.h internal/rate_limiter.h internal/tls.h
+  SOURCES clock.cc config.cc hash.cc log.cc proxy_flag.cc quick_mutexes.cc reason.cc secret_file.cc status.cc strings.cc
+          url.cc uuid_source.cc
           internal/budget.cc internal/cause.cc internal/certificates.cc internal/check.cc internal/config_file.cc
           internal/credential_status.cc internal/embedding.cc internal/inflater.cc internal/json_parser.cc
           internal/parse_retention.cc internal/peer_secret.cc internal/periodic_task.cc internal/process_limits.cc
-          internal/rate_limiter.cc internal/renewed_tls.cc internal/seal.cc internal/secret_file.cc
+          internal/rate_limiter.cc internal/renewed_tls.cc internal/seal.cc
           internal/seeded_bugs.cc internal/shape.cc internal/text_file.cc internal/tls.cc internal/trace.cc
-          internal/trace_context.cc internal/url.cc internal/violations.cc
+          internal/trace_context.cc internal/violations.cc
   HOT hash.cc
   PUBLIC daybook::core absl::status absl::statusor absl::strings absl::time absl::synchronization
          absl::flat_hash_map absl::flat_hash_set absl::hash absl::flags

@@ -10,8 +10,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/clock.h"
-#include "daybook/base/internal/url.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/url.h"
 #include "daybook/tool/admin_client.h"
 #include "daybook/tool/files.h"
 

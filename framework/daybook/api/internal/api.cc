@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/api/internal/own_requests.h"
 #include "daybook/app/internal/access/policy.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/core/key.h"
@@ -22,7 +24,7 @@ bool Has(const std::vector<AggregatePart>& aggregates, const std::string& catego
 }
 
 absl::Status CheckCommand(const ServiceParts& parts, const CommandPart& command, const PathTemplate& path) {
-  const google::protobuf::Descriptor& type = *command.type->GetDescriptor();
+  const google::protobuf::Descriptor& type = *command.RequestType().GetDescriptor();
   const std::string place = absl::StrCat("the route ", command.path, " for ", type.full_name(), ": ");
   if (!Has(parts.aggregates, command.category)) {
     return absl::InvalidArgumentError(absl::StrCat(place, "add its aggregate first, with App::Add"));
@@ -38,7 +40,16 @@ absl::Status CheckCommand(const ServiceParts& parts, const CommandPart& command,
     return absl::InvalidArgumentError(
         absl::StrCat(place, "the message has no field ", variable, " for {", variable, "}"));
   }
-  return absl::OkStatus();
+  return command.request ? CheckRequestPart(command) : absl::OkStatus();
+}
+
+// Returns the error that App::IfMissing declares for an aggregate or a type, or `otherwise`.
+absl::Status DeclaredMissing(const ServiceParts& parts, std::string_view category,
+                             const google::protobuf::Descriptor* type, absl::Status otherwise) {
+  for (const MissingPart& one : parts.missing) {
+    if (one.type != nullptr ? one.type->GetDescriptor() == type : one.category == category) return one.error;
+  }
+  return otherwise;
 }
 
 absl::StatusOr<const ModelPart*> ModelOfRoute(const ServiceParts& parts, const std::string& path,
@@ -78,40 +89,11 @@ absl::StatusOr<std::vector<QueryPart::Source>> SourcesOf(const ServiceParts& par
   return sources;
 }
 
-absl::Status CheckShownField(const ViewPart& view) {
-  if (view.shown_field.empty()) return absl::OkStatus();
-  const std::string place = absl::StrCat("the route ", view.path, " cannot show ", view.shown_field, ": ");
-  const FieldDescriptor* const field = view.ShownField();
-  if (field == nullptr || field->message_type() == nullptr || field->is_map()) {
-    return absl::InvalidArgumentError(absl::StrCat(place, "name a message field of ", view.type->GetTypeName()));
-  }
-  const FieldDescriptor* const id = field->message_type()->FindFieldByName("id");
-  const bool has_id = id != nullptr && !id->is_repeated() && id->message_type() == nullptr;
-  if (!field->is_repeated() || (view.kind == ViewPart::Kind::kOne && has_id && !view.KeyVariables().empty())) {
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(
-      absl::StrCat(place, "a repeated field needs a View whose last variable selects an element by its field id"));
-}
-
-absl::StatusOr<std::unique_ptr<ViewRoute>> ViewRouteOf(const ServiceParts& parts, const ViewPart& view) {
-  DAYBOOK_RETURN_IF_ERROR(CheckHasRows(parts, view.path, view.model));
-  DAYBOOK_RETURN_IF_ERROR(CheckShownField(view));
-  DAYBOOK_ASSIGN_OR_RETURN(ListFields fields, ListFields::Of(parts, view));
-  std::optional<TotalsFields> totals;
-  if (view.kind == ViewPart::Kind::kTotals) {
-    DAYBOOK_ASSIGN_OR_RETURN(totals, TotalsFields::Of(parts, view));
-  }
-  return std::make_unique<ViewRoute>(&view, PathTemplate(view.path), RequirementsOf(parts, view), std::move(fields),
-                                     std::move(totals), view.KeyVariables(), view.ShownField());
-}
-
-absl::StatusOr<QueryRoute> QueryRouteOf(const ServiceParts& parts, const QueryPart& query) {
-  DAYBOOK_ASSIGN_OR_RETURN(std::vector<QueryPart::Source> sources, SourcesOf(parts, query));
-  const google::protobuf::Descriptor& type = *query.request->GetDescriptor();
-  const std::string place = absl::StrCat("the route ", query.path, " for ", type.full_name(), ": ");
-  PathTemplate path(query.path);
-  for (const std::string& variable : path.variables()) {
+// Checks that the path's variables and the query's parameters can fill a request.
+absl::Status CheckReadRequest(const std::string& path, const google::protobuf::Descriptor& type) {
+  const std::string place = absl::StrCat("the route ", path, " for ", type.full_name(), ": ");
+  const PathTemplate parsed(path);
+  for (const std::string& variable : parsed.variables()) {
     const FieldDescriptor* const field = type.FindFieldByName(variable);
     if (field != nullptr && !field->is_repeated()) continue;
     return absl::InvalidArgumentError(absl::StrCat(place, "the message has no singular field for {", variable, "}"));
@@ -121,8 +103,34 @@ absl::StatusOr<QueryRoute> QueryRouteOf(const ServiceParts& parts, const QueryPa
     return absl::InvalidArgumentError(
         absl::StrCat(place, "no parameter can set the field ", type.field(i)->name(), ". Use scalars and Timestamps"));
   }
-  return QueryRoute{&query, std::move(path), std::make_shared<QueryRules>(QueryRules::Of(parts, query)),
-                    std::move(sources)};
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::unique_ptr<ViewRoute>> ViewRouteOf(const ServiceParts& parts, const ViewPart& view) {
+  DAYBOOK_RETURN_IF_ERROR(CheckHasRows(parts, view.path, view.model));
+  DAYBOOK_ASSIGN_OR_RETURN(ShownPart shown, ShownPart::Of(view));
+  if (view.filters) DAYBOOK_RETURN_IF_ERROR(CheckReadRequest(view.path, *view.filters->request->GetDescriptor()));
+  if (view.html && view.html->item->GetDescriptor() != &shown.type()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the route ", view.path, ": WithPage needs a ListPage of ", shown.type().full_name()));
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(ListFields fields, ListFields::Of(parts, view));
+  std::optional<TotalsFields> totals;
+  if (view.kind == ViewPart::Kind::kTotals) {
+    DAYBOOK_ASSIGN_OR_RETURN(totals, TotalsFields::Of(parts, view));
+  }
+  const absl::Status not_found = WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND");
+  return std::make_unique<ViewRoute>(&view, PathTemplate(view.path, parts.uuid_variables), RequirementsOf(parts, view),
+                                     std::move(fields), std::move(totals), view.KeyVariables(), shown,
+                                     DeclaredMissing(parts, "", view.type->GetDescriptor(), not_found),
+                                     DeclaredMissing(parts, "", &shown.type(), not_found));
+}
+
+absl::StatusOr<QueryRoute> QueryRouteOf(const ServiceParts& parts, const QueryPart& query) {
+  DAYBOOK_ASSIGN_OR_RETURN(std::vector<QueryPart::Source> sources, SourcesOf(parts, query));
+  DAYBOOK_RETURN_IF_ERROR(CheckReadRequest(query.path, *query.request->GetDescriptor()));
+  return QueryRoute{&query, PathTemplate(query.path, parts.uuid_variables),
+                    std::make_shared<QueryRules>(QueryRules::Of(parts, query)), std::move(sources)};
 }
 
 absl::StatusOr<HistoryRoute> HistoryRouteOf(const ServiceParts& parts, const HistoryPart& history) {
@@ -135,7 +143,8 @@ absl::StatusOr<HistoryRoute> HistoryRouteOf(const ServiceParts& parts, const His
     return absl::InvalidArgumentError(absl::StrCat(place, "its path needs {id}, and no other variable"));
   }
   EventDecoder decode = history.decoder_of != nullptr ? history.decoder_of(aggregate->upcasters) : nullptr;
-  return HistoryRoute{&history, RequirementsOf(parts, history), std::move(decode)};
+  return HistoryRoute{&history, PathTemplate(history.path, parts.uuid_variables), RequirementsOf(parts, history),
+                      std::move(decode)};
 }
 
 // The view of what a command with {id} changes: the one with the longest path that the command's is at or below.
@@ -146,6 +155,23 @@ const ViewRoute* ShownBy(const std::vector<std::unique_ptr<ViewRoute>>& views, c
     if (found == nullptr || view->path.resource().size() > found->path.resource().size()) found = view.get();
   }
   return found;
+}
+
+absl::StatusOr<CommandRoute> CommandRouteOf(const ServiceParts& parts, const CommandPart& command, const Api& api) {
+  const PathTemplate path(command.path, parts.uuid_variables);
+  DAYBOOK_RETURN_IF_ERROR(CheckCommand(parts, command, path));
+  constexpr std::string_view kId = "{id}";
+  const std::size_t scope_size =
+      command.request && path.HasId() ? command.path.find(kId) + kId.size() : path.resource().size();
+  CommandRoute route = {&command, path, PathTemplate(command.path.substr(0, scope_size), parts.uuid_variables)};
+  route.shows = ShownBy(api.views, route.scope);
+  route.not_found = DeclaredMissing(parts, command.category, nullptr, absl::OkStatus());
+  if (command.request && !path.HasId()) {
+    route.not_found =
+        WithReason(absl::AbortedError("If-Match needs a resource that exists, but this request creates one."),
+                   "REVISION_CONFLICT");
+  }
+  return route;
 }
 
 // The view of what a command without {id} creates: the one at its path and /{id}, or else the one that shows what
@@ -160,6 +186,13 @@ const ViewRoute* ShownOnceCreated(const Api& api, const CommandRoute& creating) 
     if (by_id && other.part->category == creating.part->category) return other.shows;
   }
   return nullptr;
+}
+
+absl::Status CheckIsEmbedded(Engine& engine, const std::string& path, const std::string& model) {
+  if (projection::internal::RunnerAccess::External(engine.models(), model) == nullptr) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("the route ", path, " responds with a row of ", model,
+                   ", which is in another store. Keep that read model embedded, or give its view another path"));
 }
 
 // Whether `view` joins a variable of a command's path with other parts to a key.
@@ -186,17 +219,18 @@ WriteRules CommandRoute::HeaderRules() const {
           .needs_if_match = part->method == http::Method::kPatch || part->requires_if_match};
 }
 
-const google::protobuf::Descriptor& ViewRoute::ShownType() const {
-  return shown_field != nullptr ? *shown_field->message_type() : *part->type->GetDescriptor();
+bool CommandRoute::HasNoContent() const {
+  return part->method == http::Method::kDelete || (part->request && part->request->options.has_no_content);
 }
 
-RowKey ViewRoute::KeyOf(const VariableValue& value) const {
+RowKey ViewRoute::KeyOf(const VariableValue& given) const {
+  const auto value = [&](std::string_view variable) { return path.Canonical(variable, given(variable)); };
   RowKey key;
   if (totals) {
     for (const std::string& variable : path.variables()) key.parts.emplace_back(variable, value(variable));
     return key;
   }
-  if (shown_field != nullptr && shown_field->is_repeated()) key.element_id = value(path.variables().back());
+  if (shown.is_element()) key.element_id = value(path.variables().back());
   for (const std::string& variable : key_variables) {
     daybook::internal::AppendKeyPart(key.parts.emplace_back(variable, value(variable)).second, key.text);
     key.text.push_back('/');
@@ -213,34 +247,35 @@ absl::StatusOr<std::shared_ptr<const Api>> Api::Make(std::string service, const 
   Pipeline pipeline({engine.models(), &engine, admission, &engine.history()}, {.service = service});
   auto api = std::make_shared<Api>(Api{std::move(service), std::move(pipeline), engine, std::move(admission),
                                        std::move(write_refusal), threads.long_reads, threads.live_reads,
-                                       parts.operations_path});
+                                       parts.operations_path, parts.error_domain});
+  if (api->error_domain.empty()) api->error_domain = api->service;
   for (const ViewPart& view : parts.views) {
     DAYBOOK_ASSIGN_OR_RETURN(api->views.emplace_back(), ViewRouteOf(parts, view));
   }
   for (const QueryPart& query : parts.queries) {
-    DAYBOOK_RETURN_IF_ERROR(ModelOfRoute(parts, query.path, query.model).status());
+    if (!query.model.empty()) DAYBOOK_RETURN_IF_ERROR(ModelOfRoute(parts, query.path, query.model).status());
     DAYBOOK_ASSIGN_OR_RETURN(QueryRoute route, QueryRouteOf(parts, query));
-    if (HasEnabledModel(parts, query)) api->queries.push_back(std::move(route));
+    if (query.is_below_view) {
+      route.view_above = std::ranges::find(api->views, parts.ViewAbove(query), &ViewRoute::part)->get();
+      DAYBOOK_RETURN_IF_ERROR(CheckIsEmbedded(engine, query.path, query.model));
+    }
+    if (query.model.empty() || HasEnabledModel(parts, query)) api->queries.push_back(std::move(route));
   }
   for (const HistoryPart& history : parts.histories) {
-    DAYBOOK_ASSIGN_OR_RETURN(api->histories.emplace_back(), HistoryRouteOf(parts, history));
+    DAYBOOK_ASSIGN_OR_RETURN(HistoryRoute route, HistoryRouteOf(parts, history));
+    api->histories.push_back(std::move(route));
   }
   for (const CommandPart& command : parts.commands) {
-    PathTemplate path(command.path);
-    DAYBOOK_RETURN_IF_ERROR(CheckCommand(parts, command, path));
-    const ViewRoute* const shows = ShownBy(api->views, path);
-    api->commands.push_back({&command, std::move(path), shows});
+    DAYBOOK_ASSIGN_OR_RETURN(CommandRoute route, CommandRouteOf(parts, command, *api));
+    api->commands.push_back(std::move(route));
   }
   for (CommandRoute& command : api->commands) {
     if (!command.path.HasId()) command.shows = ShownOnceCreated(*api, command);
-    if (command.shows != nullptr &&
-        projection::internal::RunnerAccess::External(engine.models(), command.shows->part->model) != nullptr) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("the route ", command.part->path, " responds with a row of ", command.shows->part->model,
-                       ", which is in another store. Keep that read model embedded, or give its view another path"));
+    if (command.shows != nullptr) {
+      DAYBOOK_RETURN_IF_ERROR(CheckIsEmbedded(engine, command.part->path, command.shows->part->model));
     }
     for (const std::string& variable : command.path.variables()) {
-      if (const auto* field = command.part->type->GetDescriptor()->FindFieldByName(variable)) {
+      if (const auto* field = command.part->RequestType().GetDescriptor()->FindFieldByName(variable)) {
         command.path_fields.push_back(field);
       }
       const auto joins = [&](const auto& view) { return JoinsToKey(*view, command.path, variable); };
@@ -254,10 +289,10 @@ OperationLinks Api::LinksOf(const WriteResult& result) const {
   const runtime::CommandOutcome& outcome = result.outcome;
   OperationLinks links = {.operations = operations_path + "/", .token = result.token};
   const auto route = std::find_if(commands.rbegin(), commands.rend(), [&](const CommandRoute& one) {
-    return one.part->category == outcome.stream.category() && one.path.variables().size() == 1 && one.path.HasId();
+    return one.part->category == outcome.stream.category() && one.scope.variables().size() == 1 && one.scope.HasId();
   });
   if (route == commands.rend()) return links;
-  links.resource = route->path.Fill([&](std::string_view) { return std::string(outcome.stream.key()); });
+  links.resource = route->scope.Fill([&](std::string_view) { return std::string(outcome.stream.key()); });
   return links;
 }
 

@@ -15,6 +15,7 @@
 #include "daybook/api/internal/lists/list_fields.h"
 #include "daybook/api/internal/lists/parsed_rows.h"
 #include "daybook/api/internal/reads.h"
+#include "daybook/api/internal/shown_part.h"
 #include "daybook/api/internal/totals/totals_fields.h"
 #include "daybook/app/engine.h"
 #include "daybook/app/internal/access/admission.h"
@@ -33,13 +34,17 @@ using VariableValue = std::function<std::string(std::string_view variable)>;
 struct CommandRoute {
   const CommandPart* part;
   PathTemplate path;
+  PathTemplate scope;                       // of its idempotency keys: its own path or, with App::From, the aggregate's
   const struct ViewRoute* shows = nullptr;  // what a successful write answers with; null = its operation
   std::vector<std::string> key_parts = {};  // its variables that views or lists join with others to a key
   std::vector<const google::protobuf::FieldDescriptor*> path_fields = {};  // the fields that its variables name
+  absl::Status not_found = {};                                             // as Write::not_found
 
   // The first of them whose value has a slash; "" = none.
   std::string AmbiguousVariable(const VariableValue& value) const;
   WriteRules HeaderRules() const;
+
+  bool HasNoContent() const;
 };
 struct ViewRoute {
   const ViewPart* part;
@@ -48,14 +53,15 @@ struct ViewRoute {
   ListFields fields;
   std::optional<TotalsFields> totals;  // set if the route's kind is kTotals
   std::vector<std::string> key_variables;
-  const FieldDescriptor* shown_field;  // null = the whole row
+  ShownPart shown;
+  absl::Status row_not_found;
+  absl::Status element_not_found;
 
   RowKey KeyOf(const VariableValue& value) const;
-  // Returns the type of a view's response, or of a list's items.
-  const google::protobuf::Descriptor& ShownType() const;
 };
 struct HistoryRoute {
   const HistoryPart* part;
+  PathTemplate path;
   Requirements required;
   EventDecoder decode;  // empty for a StateAt
 };
@@ -64,6 +70,7 @@ struct QueryRoute {
   PathTemplate path;
   std::shared_ptr<const QueryRules> rules;
   std::vector<QueryPart::Source> sources;  // all of its read models
+  const ViewRoute* view_above = nullptr;   // set by App::BelowView
 };
 
 class LiveReads;
@@ -96,6 +103,7 @@ struct Api {
   LongReads* long_reads;       // null if there are no histories or queries
   LiveReads* live_reads;       // null if there are no views
   std::string operations_path;
+  std::string error_domain;  // of gRPC errors
   std::unique_ptr<ParsedRowCache> parsed_rows = std::make_unique<ParsedRowCache>();
   std::vector<std::unique_ptr<ViewRoute>> views = {};
   std::vector<CommandRoute> commands = {};

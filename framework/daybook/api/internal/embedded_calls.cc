@@ -56,6 +56,8 @@ absl::StatusOr<std::string> ApplyCommandRoute(const Api& api, WriteRequest& writ
            one.path.HasId() != write.id.empty();
   });
   if (route == api.commands.end()) return absl::StrCat(write.part->category, "/", write.id);
+  write.route = &*route;
+  if (route->part->request) return absl::StrCat(write.part->category, "/", route->path.Canonical("id", write.id));
   DAYBOOK_RETURN_IF_ERROR(FillCommandId(write));
   const auto value = [&](std::string_view name) { return name == "id" ? write.id : TextOf(*write.command, name); };
   for (const std::string& variable : route->path.variables()) {
@@ -87,7 +89,7 @@ absl::StatusOr<KeyedView> FindKeyedView(const Api& api, ViewPart::Kind kind, std
     const ViewPart& view = *route->part;
     const std::vector<std::string>& names = route->path.variables();
     if (view.kind != kind || view.model != model || view.type != &type || names.size() != values.size()) continue;
-    if (route->shown_field != nullptr) continue;  // its result has another type
+    if (!route->shown.is_whole_row()) continue;  // its result has another type
     const auto value = [&](std::string_view name) { return values[std::ranges::find(names, name) - names.begin()]; };
     for (const std::string& name : names) {
       if (value(name).empty()) return BadParameter(name, "it must not be empty.");
@@ -115,7 +117,10 @@ absl::Status AwaitFreshView(const Api& api, std::string_view model, const ViewOp
 }
 
 struct CopiedItems final : PageItems {
-  void Add(ListedRow& row) override { rows.emplace_back(row.message().New())->CopyFrom(row.message()); }
+  absl::Status Add(ListedRow& row) override {
+    rows.emplace_back(row.message().New())->CopyFrom(row.message());
+    return absl::OkStatus();
+  }
   void Clear() override { rows.clear(); }
 
   std::vector<std::unique_ptr<Message>> rows;

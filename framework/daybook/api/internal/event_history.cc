@@ -266,6 +266,7 @@ void ReadHistory(const std::shared_ptr<const Api>& api, const HistoryRoute& rout
   if (const absl::Status checked = CheckHistoryRequest(*api, route, caller, request); !checked.ok()) {
     return done(checked);
   }
+  request.prefix.text = route.path.Canonical("id", std::move(request.prefix.text));
   const StreamId stream(route.part->category, request.prefix.text);
   auto read = [api, &route, caller, request = std::move(request),
                done = std::move(done)](const absl::Status& admitted) mutable {
@@ -281,7 +282,7 @@ void ReadStateAt(const std::shared_ptr<const Api>& api, const HistoryRoute& rout
   if (const absl::Status checked = CheckHistoryCaller(*api, route, caller); !checked.ok()) return done(checked);
   if (point.revision && point.time) return done(BadParameter("revision", "must not be given together with `at`."));
   if (point.revision == Revision()) return done(BadParameter("revision", "the first revision is 1."));
-  const StreamId stream(route.part->category, key);
+  const StreamId stream(route.part->category, route.path.Canonical("id", std::string(key)));
   auto read = [api, &route, caller, stream, point, done = std::move(done)](const absl::Status& admitted) mutable {
     if (!admitted.ok()) return done(admitted);
     done(ReadPermittedState(api->engine, route, caller, stream, point));

@@ -9,11 +9,13 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/grpc_batch.h"
 #include "daybook/api/internal/grpc_command.h"
 #include "daybook/api/internal/grpc_history.h"
+#include "daybook/api/internal/grpc_operations.h"
 #include "daybook/api/internal/grpc_views.h"
 #include "daybook/api/internal/queries.h"
 #include "daybook/api/internal/reads.h"
@@ -23,6 +25,7 @@
 #include "daybook/app/internal/read_model_status.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
 #include "daybook/engine/internal/engine_core.h"
 #include "daybook/projection/internal/runner_access.h"
 
@@ -47,7 +50,7 @@ template <class F>
 void Admitted(const Api& api, rpc::BytesCall& call, F serve) {
   const absl::StatusOr<Caller> caller = api.admission->Admit(
       "grpc", [&](std::string_view header) { return call.call().MetadataAll(header); }, call.call().peer());
-  if (!caller.ok()) return call.Refuse(caller.status(), api.service);
+  if (!caller.ok()) return call.Refuse(caller.status(), api.error_domain);
   serve(*caller);
 }
 
@@ -65,56 +68,114 @@ void WaitByDefault(const projection::ProjectionRunner& models, Prefer& prefer) {
   if (!prefer.models.empty()) prefer.wait = kShownWithin;
 }
 
-absl::StatusOr<WriteRequest> ReadWrite(const Api& api, const CommandRoute& route, const Caller& caller,
-                                       const std::string& bytes, const rpc::UnaryCall& call) {
-  std::unique_ptr<Message> command(route.part->type->New());
-  if (!command->ParseFromString(bytes)) return NotOfType(*command->GetDescriptor());
-  const auto values = [&](std::string_view name) { return call.MetadataAll(name); };
-  absl::StatusOr<WriteRequest> write = ReadCommand(route, caller, std::move(command), values, call.deadline());
-  if (!write.ok()) return write;
-  WaitByDefault(api.engine.models(), write->head.prefer);
-  if (route.shows != nullptr) write->shown_by = route.shows->part->model;
-  return write;
+// A method that executes a command.
+struct WriteMethod {
+  const CommandRoute* route;
+  std::string name;
+  const Message* response;  // the default instance
+  std::optional<OperationFields> operation = {};
+
+  bool IsEmpty() const { return response->GetDescriptor()->field_count() == 0; }
+};
+
+const Message& DefaultOf(const pb::Descriptor& type) {
+  return *pb::MessageFactory::generated_factory()->GetPrototype(&type);
 }
 
-void RespondTo(const Api& api, const CommandRoute& route, const Caller& caller, const Message& command, bool empty,
-               const absl::StatusOr<WriteResult>& reply, rpc::BytesCall call) {
-  if (!reply.ok()) return call.Refuse(reply.status(), api.service);
+// A response with an operation succeeds even if the resource cannot be shown.
+std::string OperationResponseOf(const Api& api, const WriteMethod& method, const Caller& caller, const RowKey& key,
+                                const WriteResult& reply) {
+  const std::unique_ptr<Message> response(method.response->New());
+  FillOperation(reply, *response->GetReflection()->MutableMessage(response.get(), method.operation->operation));
+  std::string bytes = response->SerializeAsString();
+  const CommandRoute& route = *method.route;
+  if (!reply.visible || method.operation->resource == nullptr || route.HasNoContent()) return bytes;
+  absl::StatusOr<ShownRow> row = ReadRow(api, *route.shows, caller, key);
+  if (!row.ok()) return bytes;
+  AppendLengthPrefixed(bytes += WireTagOf(*method.operation->resource), WireOf(api, *route.shows, *std::move(row)));
+  return bytes;
+}
+
+// `variables` has the values of the path's variables, in their order.
+void RespondTo(const Api& api, const WriteMethod& method, const Caller& caller,
+               const std::vector<std::string>& variables, const absl::StatusOr<WriteResult>& reply,
+               rpc::BytesCall call) {
+  if (!reply.ok()) return call.Refuse(reply.status(), api.error_domain);
+  const CommandRoute& route = *method.route;
   const runtime::CommandOutcome& outcome = reply->outcome;
   call.call().AddTrailing("consistency-token", reply->token);
-  if (outcome.rejection) return call.Refuse(*outcome.rejection, api.service);
-  if (empty) return call.Respond("");
+  if (outcome.rejection) return call.Refuse(*outcome.rejection, api.error_domain);
+  if (method.IsEmpty()) return call.Respond("");
   const auto value = [&](std::string_view variable) {
-    return variable == "id" ? std::string(outcome.stream.key()) : TextOf(command, variable);
+    const std::vector<std::string>& names = route.shows->path.variables();
+    return variable == "id" ? std::string(outcome.stream.key())
+                            : variables[std::ranges::find(names, variable) - names.begin()];
   };
+  const RowKey key = reply->visible && route.shows != nullptr ? route.shows->KeyOf(value) : RowKey();
+  if (method.operation) return call.Respond(OperationResponseOf(api, method, caller, key, *reply));
   if (!reply->visible) {
     return call.Refuse(
         WithReason(absl::UnavailableError("The command was executed, but the read model does not show it "
                                           "yet. Read it later, or send the same idempotency-key again."),
                    "NOT_YET_SHOWN"),
-        api.service);
+        api.error_domain);
   }
-  const absl::StatusOr<ShownRow> row = ReadRow(api, *route.shows, caller, route.shows->KeyOf(value));
+  absl::StatusOr<ShownRow> row = ReadRow(api, *route.shows, caller, key);
   if (!row.ok()) {
-    return call.Refuse(Annotate(row.status(), "The command was executed, but its row cannot be returned"), api.service);
+    return call.Refuse(Annotate(row.status(), "The command was executed, but its row cannot be returned"),
+                       api.error_domain);
   }
   if (!row->tag.empty()) call.call().AddTrailing("etag", row->tag);
-  call.Respond(row->message->SerializeAsString());
+  call.Respond(WireOf(api, *route.shows, *std::move(row)));
 }
 
-Handle HandlerOf(const SharedApi& api, const CommandRoute& route, bool empty) {
-  return [api, &route, empty](const std::string& request, rpc::BytesCall call) {
+void HandleWriteCall(const SharedApi& api, const std::shared_ptr<const WriteMethod>& method, const Caller& caller,
+                     const std::string& bytes, rpc::BytesCall call) {
+  const CommandRoute& route = *method->route;
+  if (!api->write_refusal.ok()) return call.Refuse(api->write_refusal, api->error_domain);
+  std::unique_ptr<Message> request(route.part->RequestType().New());
+  if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->error_domain);
+  std::vector<std::string> variables;
+  if (route.shows != nullptr) {
+    for (const std::string& name : route.shows->path.variables()) variables.push_back(TextOf(*request, name));
+  }
+  const auto values = [&](std::string_view name) { return call.call().MetadataAll(name); };
+  absl::StatusOr<WriteOrReject> read =
+      ReadCommand(route, caller, method->name, std::move(request), values, call.call().deadline());
+  if (!read.ok()) return call.Refuse(read.status(), api->error_domain);
+  if (const Reject* const reject = std::get_if<Reject>(&*read)) return call.Refuse(*reject, api->error_domain);
+  auto& write = std::get<WriteRequest>(*read);
+  if (!method->operation) WaitByDefault(api->engine.models(), write.head.prefer);
+  if (route.shows != nullptr) write.shown_by = route.shows->part->model;
+  ExecuteWrite(api->pipeline, caller, std::move(write),
+               [api, method, caller, variables = std::move(variables),
+                call = std::move(call)](const absl::StatusOr<WriteResult>& reply) mutable {
+                 RespondTo(*api, *method, caller, variables, reply, std::move(call));
+               });
+}
+
+Handle HandlerOf(const SharedApi& api, WriteMethod method) {
+  return [api, method = std::make_shared<const WriteMethod>(std::move(method))](const std::string& bytes,
+                                                                                rpc::BytesCall call) {
+    Admitted(*api, call, [&](const Caller& caller) { HandleWriteCall(api, method, caller, bytes, std::move(call)); });
+  };
+}
+
+Handle OperationLookupOf(const SharedApi& api, const pb::MethodDescriptor& method) {
+  return [api, &request_type = DefaultOf(*method.input_type()), &operation_type = DefaultOf(*method.output_type())](
+             const std::string& bytes, rpc::BytesCall call) {
     Admitted(*api, call, [&](const Caller& caller) {
-      if (!api->write_refusal.ok()) return call.Refuse(api->write_refusal, api->service);
-      absl::StatusOr<WriteRequest> write = ReadWrite(*api, route, caller, request, call.call());
-      if (!write.ok()) return call.Refuse(write.status(), api->service);
-      std::shared_ptr<Message> command(write->command->New());
-      command->CopyFrom(*write->command);
-      ExecuteWrite(api->pipeline, caller, *std::move(write),
-                   [api, &route, caller, command, empty,
-                    call = std::move(call)](const absl::StatusOr<WriteResult>& reply) mutable {
-                     RespondTo(*api, route, caller, *command, empty, reply, std::move(call));
-                   });
+      if (!api->write_refusal.ok()) return call.Refuse(api->write_refusal, api->error_domain);
+      const std::unique_ptr<Message> request(request_type.New());
+      if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->error_domain);
+      const auto tokens = TokensOf(*request, call.call().MetadataAll("consistency-token"));
+      auto respond = [api, &operation_type, call = std::move(call)](const absl::StatusOr<WriteResult>& found) mutable {
+        if (!found.ok()) return call.Refuse(found.status(), api->error_domain);
+        const std::unique_ptr<Message> operation(operation_type.New());
+        FillOperation(*found, *operation);
+        call.Respond(operation->SerializeAsString());
+      };
+      api->pipeline.FindOperation(caller, TextOf(*request, "id"), tokens, Pipeline::kTokenWait, std::move(respond));
     });
   };
 }
@@ -122,26 +183,24 @@ Handle HandlerOf(const SharedApi& api, const CommandRoute& route, bool empty) {
 // --- Reads -----------------------------------------------------------------------------------------------------------
 
 Handle HandlerOf(const SharedApi& api, const ViewRoute& route, const pb::MethodDescriptor& method) {
-  pb::MessageFactory& messages = *pb::MessageFactory::generated_factory();
-  return
-      [api, &route, &request_type = *messages.GetPrototype(method.input_type()),
-       &response_type = *messages.GetPrototype(method.output_type())](const std::string& bytes, rpc::BytesCall call) {
-        Admitted(*api, call, [&](const Caller& caller) {
-          const std::unique_ptr<Message> request(request_type.New());
-          if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->service);
-          ServeViewCall(api, route, caller, *request, response_type, std::move(call));
-        });
-      };
+  return [api, &route, &request_type = DefaultOf(*method.input_type()),
+          &response_type = DefaultOf(*method.output_type())](const std::string& bytes, rpc::BytesCall call) {
+    Admitted(*api, call, [&](const Caller& caller) {
+      const std::unique_ptr<Message> request(request_type.New());
+      if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->error_domain);
+      ServeViewCall(api, route, caller, *request, response_type, std::move(call));
+    });
+  };
 }
 
 Handle HandlerOf(const SharedApi& api, const QueryRoute& route) {
   return [api, &route](const std::string& bytes, rpc::BytesCall call) {
     Admitted(*api, call, [&](const Caller& caller) {
       std::unique_ptr<Message> request(route.part->request->New());
-      if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->service);
-      const std::vector<std::string_view> tokens = call.call().MetadataAll("consistency-token");
+      if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->error_domain);
+      const std::vector<std::string_view> tokens = TokensOf(*request, call.call().MetadataAll("consistency-token"));
       auto respond = [api, call = std::move(call)](const absl::StatusOr<QueryResult>& result) mutable {
-        if (!result.ok()) return call.Refuse(result.status(), api->service);
+        if (!result.ok()) return call.Refuse(result.status(), api->error_domain);
         const std::uint64_t missing = result->missing_changes;
         if (missing > 0) call.call().AddTrailing("missing-changes", absl::StrCat(missing));
         call.Respond(result->response->SerializeAsString());
@@ -168,11 +227,15 @@ Handle FindRoute(const SharedApi& api, const pb::MethodDescriptor& method) {
   const pb::Descriptor& takes = *method.input_type();
   const pb::Descriptor& gives = *method.output_type();
   for (const CommandRoute& route : api->commands) {
-    if (route.part->type->GetDescriptor() != &takes || !HasAll(takes, route.path.variables())) continue;
-    const bool empty = gives.full_name() == "google.protobuf.Empty";
-    if (empty || (route.shows != nullptr && &route.shows->ShownType() == &gives)) {
-      return HandlerOf(api, route, empty);
+    if (route.part->RequestType().GetDescriptor() != &takes || !HasAll(takes, route.path.variables())) continue;
+    WriteMethod write = {&route, std::string(method.name()), &DefaultOf(gives), OperationFields::Of(gives, route)};
+    if (write.operation || gives.full_name() == "google.protobuf.Empty" ||
+        (route.shows != nullptr && &route.shows->shown.type() == &gives)) {
+      return HandlerOf(api, std::move(write));
     }
+  }
+  if (method.name() == "GetOperation" && HasAll(takes, {"id"}) && IsOperationType(gives)) {
+    return OperationLookupOf(api, method);
   }
   // A query names both types, so it takes precedence over a view or list, which accepts any fitting request.
   for (const QueryRoute& route : api->queries) {
@@ -196,10 +259,11 @@ std::vector<std::unique_ptr<rpc::NamedMethods>> MakeServices(const SharedApi& ap
     const pb::FileDescriptor* const file = type.file();
     if (std::find(files.begin(), files.end(), file) == files.end()) files.push_back(file);
   };
-  for (const CommandRoute& route : api->commands) note(*route.part->type->GetDescriptor());
+  for (const CommandRoute& route : api->commands) note(*route.part->RequestType().GetDescriptor());
   for (const auto& route : api->views) {
     note(*route->part->type->GetDescriptor());
-    note(route->ShownType());
+    note(route->shown.type());
+    if (route->part->filters) note(*route->part->filters->request->GetDescriptor());
   }
   for (const QueryRoute& route : api->queries) {
     note(*route.part->request->GetDescriptor());

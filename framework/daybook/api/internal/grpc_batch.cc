@@ -29,22 +29,22 @@ using SharedApi = std::shared_ptr<const Api>;
 
 const CommandRoute* RouteOf(const Api& api, const google::protobuf::Any& command) {
   for (const CommandRoute& route : api.commands) {
-    const google::protobuf::Descriptor& type = *route.part->type->GetDescriptor();
+    const google::protobuf::Descriptor& type = *route.part->RequestType().GetDescriptor();
     const bool same = absl::EndsWith(command.type_url(), absl::StrCat("/", type.full_name()));
     if (same && HasAll(type, route.path.variables())) return &route;
   }
   return nullptr;
 }
 
-absl::StatusOr<WriteRequest> ReadOne(const Api& api, const Caller& caller, const v1::BatchCommand& one,
-                                     const rpc::UnaryCall& call) {
+absl::StatusOr<WriteOrReject> ReadOne(const Api& api, const Caller& caller, const v1::BatchCommand& one,
+                                      const rpc::UnaryCall& call) {
   const CommandRoute* const route = RouteOf(api, one.command());
   if (route == nullptr) {
     return WithReason(
         absl::InvalidArgumentError(absl::StrCat("no route accepts the command \"", one.command().type_url(), "\"")),
         "UNKNOWN_COMMAND_TYPE");
   }
-  std::unique_ptr<Message> command(route->part->type->New());
+  std::unique_ptr<Message> command(route->part->RequestType().New());
   if (!command->ParseFromString(one.command().value())) {
     return WithReason(absl::InvalidArgumentError(absl::StrCat("the command is not a ", command->GetTypeName())),
                       "MALFORMED_BODY");
@@ -58,12 +58,14 @@ absl::StatusOr<WriteRequest> ReadOne(const Api& api, const Caller& caller, const
     if (header == "If-None-Match") return own(one.if_none_match());
     return call.MetadataAll(header);
   };
-  return ReadCommand(*route, caller, std::move(command), values, call.deadline());
+  const std::string type(command->GetTypeName());
+  return ReadCommand(*route, caller, type, std::move(command), values, call.deadline());
 }
 
-v1::BatchResult Refused(const Api& api, const absl::Status& status) {
+// `status` is an absl::Status or a Reject.
+v1::BatchResult Refused(const Api& api, const auto& status) {
   v1::BatchResult result;
-  result.mutable_error()->ParseFromString(rpc::SerializeStatus(status, api.service));
+  result.mutable_error()->ParseFromString(rpc::SerializeStatus(status, api.error_domain));
   return result;
 }
 
@@ -72,7 +74,7 @@ v1::BatchResult ResultOf(const Api& api, const absl::StatusOr<WriteResult>& repl
   const runtime::CommandOutcome& outcome = reply->outcome;
   v1::BatchResult result;
   if (outcome.rejection) {
-    result.mutable_error()->ParseFromString(rpc::SerializeStatus(*outcome.rejection, api.service));
+    result.mutable_error()->ParseFromString(rpc::SerializeStatus(*outcome.rejection, api.error_domain));
   }
   result.set_id(std::string(outcome.stream.key()));
   result.set_revision(outcome.revision.value());
@@ -113,13 +115,13 @@ void Execute(const SharedApi& api, const v1::BatchRequest& batch, daybook::inter
       // Each counts against the caller's limit, as it would on its own.
       const absl::StatusOr<Caller> caller = api->admission->Admit(
           "grpc", [&](std::string_view header) { return shared->call().MetadataAll(header); }, shared->call().peer());
-      absl::StatusOr<WriteRequest> write =
+      absl::StatusOr<WriteOrReject> write =
           caller.ok() ? ReadOne(*api, *caller, batch.requests(i), shared->call()) : caller.status();
-      if (!write.ok()) {
-        results->Take(place, Refused(*api, write.status()));
+      if (!write.ok() || std::holds_alternative<Reject>(*write)) {
+        results->Take(place, write.ok() ? Refused(*api, std::get<Reject>(*write)) : Refused(*api, write.status()));
         continue;
       }
-      ExecuteWrite(api->pipeline, *caller, *std::move(write),
+      ExecuteWrite(api->pipeline, *caller, std::get<WriteRequest>(*std::move(write)),
                    [api, results, place](const absl::StatusOr<WriteResult>& reply) {
                      results->Take(place, ResultOf(*api, reply));
                    });
@@ -134,16 +136,16 @@ std::unique_ptr<rpc::NamedMethods> MakeBatchService(const SharedApi& api) {
   const auto handle = [api](const std::string& bytes, rpc::BytesCall call) {
     const absl::StatusOr<Caller> caller = api->admission->Admit(
         "grpc", [&](std::string_view header) { return call.call().MetadataAll(header); }, call.call().peer());
-    if (!caller.ok()) return call.Refuse(caller.status(), api->service);
-    if (!api->write_refusal.ok()) return call.Refuse(api->write_refusal, api->service);
+    if (!caller.ok()) return call.Refuse(caller.status(), api->error_domain);
+    if (!api->write_refusal.ok()) return call.Refuse(api->write_refusal, api->error_domain);
     v1::BatchRequest batch;
     absl::Status checked =
         batch.ParseFromString(bytes)
             ? CheckBatch(batch, call.call())
             : WithReason(absl::InvalidArgumentError("the request is not a daybook.v1.BatchRequest"), "MALFORMED_BODY");
-    if (!checked.ok()) return call.Refuse(checked, api->service);
+    if (!checked.ok()) return call.Refuse(checked, api->error_domain);
     absl::StatusOr<daybook::internal::Lease> memory = ReserveBatch(static_cast<std::size_t>(batch.requests_size()));
-    if (!memory.ok()) return call.Refuse(memory.status(), api->service);
+    if (!memory.ok()) return call.Refuse(memory.status(), api->error_domain);
     if (batch.requests_size() > 0) {
       api->admission->Uncount([&](std::string_view header) { return call.call().MetadataAll(header); },
                               call.call().peer());

@@ -6,14 +6,28 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/api/internal/grpc_operations.h"
+#include "daybook/api/internal/own_requests.h"
+#include "daybook/app/internal/json/api_fields.h"
 #include "daybook/app/internal/write_head.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/base/strings.h"
+#include "daybook/codec/message_codec.h"
 
 namespace daybook::app::internal {
 
 namespace pb = google::protobuf;
+
+namespace {
+
+Reject MalformedRequest(std::vector<Violation> violations) {
+  return {Code::kInvalidArgument, "MALFORMED_REQUEST",
+          "The request has fields that are not valid here. BadRequest lists them.", std::move(violations)};
+}
+
+}  // namespace
 
 std::string TextOf(const Message& message, std::string_view name) {
   const pb::FieldDescriptor* const field = message.GetDescriptor()->FindFieldByName(std::string(name));
@@ -40,19 +54,47 @@ absl::Status CheckVariables(const PathTemplate& path, const Message& request) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<WriteRequest> ReadCommand(const CommandRoute& route, const Caller& caller,
-                                         std::unique_ptr<Message> command, Admission::Values values,
-                                         absl::Time deadline) {
-  DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, *command));
-  std::string id = route.path.HasId() ? TextOf(*command, "id") : "";
-  const auto value = [&](std::string_view variable) { return TextOf(*command, variable); };
-  std::string ambiguous = route.AmbiguousVariable(value);
-  DAYBOOK_ASSIGN_OR_RETURN(WriteHead head,
-                           ReadWriteHead(values, route.HeaderRules(), caller.name, route.path.Fill(value)));
-  WriteRequest write{route.part, std::move(command), std::move(head)};
-  write.id = std::move(id);
-  write.ambiguous = std::move(ambiguous);
-  write.deadline = deadline;
+void CanonicaliseVariables(const PathTemplate& path, Message& request) {
+  for (const std::string& variable : path.uuid_variables()) {
+    const pb::FieldDescriptor* const field = OwnerFieldOf(*request.GetDescriptor(), variable);
+    if (field == nullptr) continue;
+    const pb::Reflection& reflection = *request.GetReflection();
+    reflection.SetString(&request, field, path.Canonical(variable, reflection.GetString(request, field)));
+  }
+}
+
+std::vector<std::string_view> TokensOf(const Message& request, std::vector<std::string_view> metadata) {
+  const pb::FieldDescriptor* const field = FindGrpcField(*request.GetDescriptor(), "consistency_token");
+  if (field == nullptr || field->type() != pb::FieldDescriptor::TYPE_STRING) return metadata;
+  std::string unused;  // a generated message has the string itself
+  const std::string& token = request.GetReflection()->GetStringReference(request, field, &unused);
+  if (!token.empty()) metadata.emplace_back(token);
+  return metadata;
+}
+
+absl::StatusOr<WriteOrReject> ReadCommand(const CommandRoute& route, const Caller& caller, std::string_view method,
+                                          std::unique_ptr<Message> request, Admission::Values values,
+                                          absl::Time deadline) {
+  DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, *request));
+  const auto value = [&](std::string_view variable) { return TextOf(*request, variable); };
+  WriteRequest write = {.part = route.part, .command = nullptr, .head = {}, .deadline = deadline, .route = &route};
+  if (route.path.HasId()) write.id = value("id");
+  write.ambiguous = route.AmbiguousVariable(value);
+  const std::string resource = route.scope.Fill(value);
+  if (!route.part->request) {
+    DAYBOOK_ASSIGN_OR_RETURN(write.head, ReadWriteHead(values, route.HeaderRules(), caller.name, resource));
+    write.command = std::move(request);
+    return write;
+  }
+  const absl::StatusOr<WriteHead> head = TakeWriteOptions(route, caller, resource, values, deadline, *request);
+  write.sent = {absl::StrCat("grpc ", ToAbsl(method)), resource, codec::SerializeDeterministically(*request)};
+  std::vector<Violation> malformed;
+  CompleteRequestMask(*route.part, *request, malformed);
+  if (!malformed.empty()) return MalformedRequest(std::move(malformed));
+  CommandOr<std::unique_ptr<Message>> command = CommandOfRequest(route, *request);
+  if (!command) return MalformedRequest({command.error()});
+  write.command = *std::move(command);
+  DAYBOOK_ASSIGN_OR_RETURN(write.head, head);
   return write;
 }
 

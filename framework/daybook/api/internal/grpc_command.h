@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -26,10 +27,21 @@ bool HasAll(const google::protobuf::Descriptor& type, const std::vector<std::str
 // A path has no empty variables, and neither has what stands in its place.
 absl::Status CheckVariables(const PathTemplate& path, const Message& request);
 
-// The write that `command` asks for; `values` are the metadata that belong to it.
-absl::StatusOr<WriteRequest> ReadCommand(const CommandRoute& route, const Caller& caller,
-                                         std::unique_ptr<Message> command, Admission::Values values,
-                                         absl::Time deadline);
+// Applies PathTemplate::Canonical to the fields that stand for the path's variables.
+void CanonicaliseVariables(const PathTemplate& path, Message& request);
+
+// Returns the consistency tokens in the metadata, and in the request's grpc_only field `consistency_token`. The result
+// points into both.
+std::vector<std::string_view> TokensOf(const Message& request, std::vector<std::string_view> metadata);
+
+// A write, or the rejection of a request that cannot be converted to its command.
+using WriteOrReject = std::variant<WriteRequest, Reject>;
+
+// Returns the write that `request` asks for. `values` are the metadata that belong to it, and `method` names the call
+// in the fingerprint of an App::From request.
+absl::StatusOr<WriteOrReject> ReadCommand(const CommandRoute& route, const Caller& caller, std::string_view method,
+                                          std::unique_ptr<Message> request, Admission::Values values,
+                                          absl::Time deadline);
 
 }  // namespace daybook::app::internal
 

@@ -67,7 +67,7 @@ absl::StatusOr<AdmittedHistoryCall> AdmitHistoryCall(const Api& api, HistoryPart
 void ServeHistoryCall(const std::shared_ptr<const Api>& api, const std::string& bytes, rpc::BytesCall call) {
   v1::HistoryRequest request;
   const auto admitted = AdmitHistoryCall(*api, HistoryPart::Kind::kEvents, call, bytes, request);
-  if (!admitted.ok()) return call.Refuse(admitted.status(), api->service);
+  if (!admitted.ok()) return call.Refuse(admitted.status(), api->error_domain);
   PageRequest page;
   page.prefix.text = request.id();
   page.cursor = request.cursor();
@@ -75,7 +75,7 @@ void ServeHistoryCall(const std::shared_ptr<const Api>& api, const std::string& 
   const std::vector<std::string_view> tokens = call.call().MetadataAll("consistency-token");
   ReadHistory(api, *admitted->route, admitted->caller, std::move(page), tokens,
               [api, call = std::move(call)](const absl::StatusOr<HistoryPage>& read) mutable {
-                if (!read.ok()) return call.Refuse(read.status(), api->service);
+                if (!read.ok()) return call.Refuse(read.status(), api->error_domain);
                 call.Respond(SerializeHistory(*read));
               });
 }
@@ -83,9 +83,9 @@ void ServeHistoryCall(const std::shared_ptr<const Api>& api, const std::string& 
 void ServeStateAtCall(const std::shared_ptr<const Api>& api, const std::string& bytes, rpc::BytesCall call) {
   v1::HistoricalStateRequest request;
   const auto admitted = AdmitHistoryCall(*api, HistoryPart::Kind::kState, call, bytes, request);
-  if (!admitted.ok()) return call.Refuse(admitted.status(), api->service);
+  if (!admitted.ok()) return call.Refuse(admitted.status(), api->error_domain);
   if (request.at().nanos() < 0 || request.at().nanos() > 999'999'999) {
-    return call.Refuse(BadParameter("at", "its nanos must be from 0 to 999,999,999."), api->service);
+    return call.Refuse(BadParameter("at", "its nanos must be from 0 to 999,999,999."), api->error_domain);
   }
   StatePoint point;
   if (request.has_at()) point.time = Timestamp::FromProto(request.at());
@@ -93,7 +93,7 @@ void ServeStateAtCall(const std::shared_ptr<const Api>& api, const std::string& 
   const std::vector<std::string_view> tokens = call.call().MetadataAll("consistency-token");
   ReadStateAt(api, *admitted->route, admitted->caller, request.id(), point, tokens,
               [api, call = std::move(call)](const absl::StatusOr<PastState>& read) mutable {
-                if (!read.ok()) return call.Refuse(read.status(), api->service);
+                if (!read.ok()) return call.Refuse(read.status(), api->error_domain);
                 call.Respond(SerializePastState(*read));
               });
 }

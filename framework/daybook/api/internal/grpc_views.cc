@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/grpc_command.h"
@@ -25,14 +26,25 @@ namespace {
 // A wait ends this long before the call's deadline, so that its response arrives in time.
 constexpr absl::Duration kDeadlineMargin = absl::Milliseconds(250);
 
-// Returns null unless the message is a page.
-const google::protobuf::Descriptor* ItemTypeOf(const google::protobuf::Descriptor& page) {
-  const FieldDescriptor* const items = page.FindFieldByName("items");
-  const FieldDescriptor* const cursor = page.FindFieldByName("next_cursor");
-  const bool is_page = items != nullptr && items->is_repeated() && cursor != nullptr &&
-                       cursor->type() == FieldDescriptor::TYPE_STRING && !cursor->is_repeated();
-  return is_page ? items->message_type() : nullptr;
-}
+// The fields of a response that is a page.
+struct PageFields {
+  // A page has `items` and `next_cursor`, or else `next_page_token` and its items in its first field (AIP-158).
+  explicit PageFields(const google::protobuf::Descriptor& page) : cursor(page.FindFieldByName("next_cursor")) {
+    const bool has_token = cursor == nullptr && page.FindFieldByName("next_page_token") != nullptr;
+    if (has_token) cursor = page.FindFieldByName("next_page_token");
+    items = has_token ? page.field(0) : page.FindFieldByName("items");
+  }
+
+  // Returns null unless the message is a page.
+  const google::protobuf::Descriptor* ItemType() const {
+    const bool is_page = items != nullptr && items->is_repeated() && cursor != nullptr &&
+                         cursor->type() == FieldDescriptor::TYPE_STRING && !cursor->is_repeated();
+    return is_page ? items->message_type() : nullptr;
+  }
+
+  const FieldDescriptor* cursor;
+  const FieldDescriptor* items;
+};
 
 // A total without its flag would look exact.
 absl::Status SetTotal(const Total& total, Message& page) {
@@ -48,17 +60,21 @@ absl::Status SetTotal(const Total& total, Message& page) {
                    " needs an integer total together with a bool total_is_exact. Change the service's .proto file."));
 }
 
-// Encodes the field `items` of a response from the stored rows.
+// Encodes the items of a response from the stored rows.
 struct WireItems final : PageItems {
-  explicit WireItems(const google::protobuf::Descriptor& page) {
-    constexpr std::uint64_t kLengthDelimited = 2;  // protobuf's wire type
-    AppendVarint(field_tag,
-                 static_cast<std::uint64_t>(page.FindFieldByName("items")->number()) << 3U | kLengthDelimited);
-  }
+  WireItems(Engine& own_engine, const ShownPart& shown, const FieldDescriptor& items)
+      : engine(own_engine), part(shown), field_tag(WireTagOf(items)) {}
 
-  void Add(ListedRow& row) override { row.AppendWire(bytes += field_tag); }
+  absl::Status Add(ListedRow& row) override {
+    const std::string etag = part.EtagField(engine, row.message());
+    AppendVarint(bytes += field_tag, row.shown().size() + etag.size());
+    bytes.append(row.shown()).append(etag);
+    return absl::OkStatus();
+  }
   void Clear() override { bytes.clear(); }
 
+  Engine& engine;
+  const ShownPart& part;
   std::string field_tag;
   std::string bytes;
 };
@@ -72,19 +88,20 @@ class GrpcViewExchange final : public ViewExchange {
                                     ExternalSnapshot external) const override {
     if (route_.totals) return ReadTotalsPage(*route_.totals, caller, request);
     if (route_.part->kind == ViewPart::Kind::kList) {
-      WireItems items(*response_type_.GetDescriptor());
+      WireItems items(api_.engine, route_.shown, *PageFields(*response_type_.GetDescriptor()).items);
       DAYBOOK_ASSIGN_OR_RETURN(const Page page, ReadPage(api_, route_, caller, request, items, external));
       return FinishPage(std::move(items.bytes), page.next_cursor, request.wants_total ? page.total : std::nullopt);
     }
     DAYBOOK_ASSIGN_OR_RETURN(ShownRow row, ReadRow(api_, route_, caller, request.prefix, external));
-    ViewResponse response = {codec::SerializeDeterministically(*row.message), std::move(row.tag)};
+    ViewResponse response = {.body = {}, .tag = std::move(row.tag)};
+    response.body = WireOf(api_, route_, std::move(row));
     if (response.tag.empty()) response.tag = TagOfContent(response.body);
     return response;
   }
 
   // gRPC has no status for "not modified", so the caller compares the tags.
   void Respond(absl::StatusOr<ViewResponse> read) override {
-    if (!read.ok()) return call_.Refuse(read.status(), api_.service);
+    if (!read.ok()) return call_.Refuse(read.status(), api_.error_domain);
     call_.call().AddTrailing("etag", read->tag);
     if (read->missing_changes > 0) call_.call().AddTrailing("missing-changes", absl::StrCat(read->missing_changes));
     call_.Respond(read->body);
@@ -98,7 +115,7 @@ class GrpcViewExchange final : public ViewExchange {
                                               const PageRequest& request) const {
     DAYBOOK_ASSIGN_OR_RETURN(const TotalsPage page, ReadTotals(api_, route_, caller, request));
     const std::unique_ptr<Message> items(response_type_.New());
-    const FieldDescriptor* const field = items->GetDescriptor()->FindFieldByName("items");
+    const FieldDescriptor* const field = PageFields(*items->GetDescriptor()).items;
     for (const TotalsItem& item : page.items) {
       DAYBOOK_RETURN_IF_ERROR(FillTotalsItem(totals, item, *items->GetReflection()->AddMessage(items.get(), field)));
     }
@@ -109,7 +126,7 @@ class GrpcViewExchange final : public ViewExchange {
   absl::StatusOr<ViewResponse> FinishPage(std::string items, const std::string& next_cursor,
                                           const std::optional<Total>& total) const {
     const std::unique_ptr<Message> rest(response_type_.New());
-    rest->GetReflection()->SetString(rest.get(), rest->GetDescriptor()->FindFieldByName("next_cursor"), next_cursor);
+    rest->GetReflection()->SetString(rest.get(), PageFields(*rest->GetDescriptor()).cursor, next_cursor);
     if (total) DAYBOOK_RETURN_IF_ERROR(SetTotal(*total, *rest));
     std::string tag = TagOfPage(items, next_cursor, total);
     codec::AppendDeterministically(*rest, items);
@@ -126,18 +143,21 @@ class GrpcViewExchange final : public ViewExchange {
 
 bool FitsView(const google::protobuf::MethodDescriptor& method, const ViewRoute& route) {
   if (!HasAll(*method.input_type(), route.path.variables())) return false;
-  if (route.part->kind == ViewPart::Kind::kOne) return method.output_type() == &route.ShownType();
-  const google::protobuf::Descriptor* const item = ItemTypeOf(*method.output_type());
+  if (route.part->filters && method.input_type() != route.part->filters->request->GetDescriptor()) return false;
+  if (route.part->kind == ViewPart::Kind::kOne) return method.output_type() == &route.shown.type();
+  const google::protobuf::Descriptor* const item = PageFields(*method.output_type()).ItemType();
   if (item == nullptr) return false;
-  return route.totals ? IsTotalsItemType(*route.totals, *item) : item == &route.ShownType();
+  return route.totals ? IsTotalsItemType(*route.totals, *item) : item == &route.shown.type();
 }
 
 void ServeViewCall(const std::shared_ptr<const Api>& api, const ViewRoute& route, const Caller& caller,
                    const Message& request, const Message& response_type, rpc::BytesCall call) {
-  absl::StatusOr<ViewConditions> conditions =
-      ViewConditions::Parse(*api, [&](std::string_view name) { return call.call().MetadataAll(name); });
+  absl::StatusOr<ViewConditions> conditions = ViewConditions::Parse(*api, [&](std::string_view name) {
+    std::vector<std::string_view> metadata = call.call().MetadataAll(name);
+    return name == "Consistency-Token" ? TokensOf(request, std::move(metadata)) : metadata;
+  });
   const absl::Status checked = conditions.ok() ? CheckVariables(route.path, request) : conditions.status();
-  if (!checked.ok()) return call.Refuse(checked, api->service);
+  if (!checked.ok()) return call.Refuse(checked, api->error_domain);
   if (conditions->wait > absl::ZeroDuration()) {
     const absl::Duration left = call.call().deadline() - ToAbslTime(Clock::System().Now());
     conditions->wait = std::min(conditions->wait, left - kDeadlineMargin);
@@ -148,6 +168,9 @@ void ServeViewCall(const std::shared_ptr<const Api>& api, const ViewRoute& route
   } else {
     asked = PageRequestOf(route, request);
     asked.wants_total = response_type.GetDescriptor()->FindFieldByName("total") != nullptr;
+    const absl::Status filtered =
+        route.part->filters ? ApplyFilterRequest(route, caller, request, asked) : absl::OkStatus();
+    if (!filtered.ok()) return call.Refuse(filtered, api->error_domain);
   }
   ServeView(api, route, caller, std::move(asked), *std::move(conditions),
             std::make_unique<GrpcViewExchange>(*api, route, response_type, std::move(call)));

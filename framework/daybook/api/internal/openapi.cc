@@ -59,7 +59,11 @@ absl::StatusOr<std::string> DescribeApi(const Api& api, const std::string& about
     }
     for (const auto& item : items.get_object()) {
       for (const auto& member : item.value().get_object()) {
-        if (!HasOnlyAccess(member.value())) at(item.key()).insert(member);
+        if (item.key() == "x-schemas" && member.value().is_object()) {
+          schemas.Add(member.key(), member.value().get_object());
+        } else if (!HasOnlyAccess(member.value())) {
+          at(item.key()).insert(member);
+        }
       }
     }
   }

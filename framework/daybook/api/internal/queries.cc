@@ -34,6 +34,7 @@ class QueryCall : public std::enable_shared_from_this<QueryCall> {
   }
 
   absl::Status CheckRequest(const QueryRoute& route) const {
+    CanonicaliseVariables(route.path, *request_);
     DAYBOOK_RETURN_IF_ERROR(condition_.CheckCaller(*request_));
     DAYBOOK_RETURN_IF_ERROR(CheckVariables(route.path, *request_));
     return condition_.CheckOwner(*request_);
@@ -42,9 +43,7 @@ class QueryCall : public std::enable_shared_from_this<QueryCall> {
   void Run(const Api& api, const QueryRoute& route) {
     const QueryPart& part = *route.part;
     std::vector<CallerRows::Source> sources;
-    for (const QueryPart::Source& source : route.sources) {
-      if (const absl::Status added = AddSource(api, part, source, sources); !added.ok()) return Respond(added);
-    }
+    if (const absl::Status checked = CheckSources(api, route, sources); !checked.ok()) return Respond(checked);
     try {
       if (part.read) return Respond(ReadRows(api, route, std::move(sources)));
       part.start(*request_, condition_.caller(),
@@ -64,6 +63,17 @@ class QueryCall : public std::enable_shared_from_this<QueryCall> {
   }
 
  private:
+  absl::Status CheckSources(const Api& api, const QueryRoute& route, std::vector<CallerRows::Source>& sources) {
+    if (const ViewRoute* const view = route.view_above) {
+      const RowKey key = view->KeyOf([&](std::string_view variable) { return TextOf(*request_, variable); });
+      return ReadRow(api, *view, condition_.caller(), key).status();
+    }
+    for (const QueryPart::Source& source : route.sources) {
+      DAYBOOK_RETURN_IF_ERROR(AddSource(api, *route.part, source, sources));
+    }
+    return absl::OkStatus();
+  }
+
   // Checks a read model, and takes its snapshot if the handler reads rows.
   absl::Status AddSource(const Api& api, const QueryPart& part, const QueryPart::Source& source,
                          std::vector<CallerRows::Source>& sources) {

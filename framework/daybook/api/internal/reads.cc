@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/api.h"
-#include "daybook/api/internal/grpc_command.h"
 #include "daybook/api/internal/pipeline_access.h"
 #include "daybook/api/internal/stored_rows.h"
 #include "daybook/app/internal/access/condition.h"
@@ -29,14 +28,6 @@ namespace {
 // True if the row with a key shows the aggregate with this key, and nothing else.
 bool ShowsOneAggregate(const ViewPart& view) {
   return view.kind == ViewPart::Kind::kOne && view.KeyVariables() == std::vector<std::string>{"id"};
-}
-
-std::optional<Revision> RevisionOf(const Message& row) {
-  const FieldDescriptor* const field = row.GetDescriptor()->FindFieldByName("version");
-  if (field == nullptr || field->is_repeated()) return std::nullopt;
-  if (field->cpp_type() == FieldDescriptor::CPPTYPE_UINT64) return Revision(row.GetReflection()->GetUInt64(row, field));
-  if (field->cpp_type() != FieldDescriptor::CPPTYPE_INT64) return std::nullopt;
-  return Revision(static_cast<std::uint64_t>(row.GetReflection()->GetInt64(row, field)));
 }
 
 struct StoredRow {
@@ -95,8 +86,7 @@ std::string TagOfRow(Engine& engine, const ViewPart& view, std::string_view key,
 }
 
 // A row's version is its ETag, so a row that has a revision of this stream changes only with the stream.
-bool IsRevisionOf(Engine& engine, const StreamId& stream, const Message& row) {
-  const Revision revision = RevisionOf(row).value_or(Revision());
+bool IsRevisionOf(Engine& engine, const StreamId& stream, Revision revision) {
   return revision != Revision() && revision <= engine.store().Head(stream).value_or(store::StreamHead()).revision;
 }
 
@@ -132,19 +122,6 @@ bool MayLackChanges(Engine& engine, const std::string& model, ExternalSnapshot e
   });
 }
 
-absl::Status NoSuchResource() { return WithReason(absl::NotFoundError("No resource has this id."), "NOT_FOUND"); }
-
-// Returns null if a repeated field has no such element.
-const Message* PartOf(const Message& row, const FieldDescriptor& field, const std::string& element_id) {
-  const google::protobuf::Reflection& reflection = *row.GetReflection();
-  if (!field.is_repeated()) return &reflection.GetMessage(row, &field);
-  for (int i = 0; i < reflection.FieldSize(row, &field); ++i) {
-    const Message& element = reflection.GetRepeatedMessage(row, &field, i);
-    if (TextOf(element, "id") == element_id) return &element;
-  }
-  return nullptr;
-}
-
 absl::StatusOr<ShownRow> ReadAllowedRow(const Api& api, const ViewRoute& route, const Condition& condition,
                                         const RowKey& key, const WithheldRows& withheld, ExternalSnapshot external) {
   const ViewPart& view = *route.part;
@@ -155,7 +132,8 @@ absl::StatusOr<ShownRow> ReadAllowedRow(const Api& api, const ViewRoute& route, 
                            external != nullptr ? ReadExternal(external, view, key.text) : ReadByKey(engine, view, key));
   ShownRow row;
   if (stored.bytes && !IsOfOtherType(*view.type, *stored.bytes)) {
-    DAYBOOK_ASSIGN_OR_RETURN(row.message, ParseRow(view, *stored.bytes));
+    row.message.reset(view.type->New());
+    DAYBOOK_ASSIGN_OR_RETURN(row.bytes, route.shown.Split(*stored.bytes, *row.message));
     if (IsOfOtherPath(view, key, key.text, *row.message)) row.message.reset();
   }
   // A missing row counts as one without a client.
@@ -163,8 +141,8 @@ absl::StatusOr<ShownRow> ReadAllowedRow(const Api& api, const ViewRoute& route, 
   if (withheld.Has(key.text) || (key.parts.size() == 1 && withheld.Has(Key(key.text)))) return ErasuresMissing();
   if (!parked.ok() && ShowsOneAggregate(view)) return parked;
   DAYBOOK_RETURN_IF_ERROR(complete);
-  if (row.message == nullptr) return NoSuchResource();
-  if (const auto revision = RevisionOf(*row.message)) {
+  if (row.message == nullptr) return route.row_not_found;
+  if (const auto revision = route.shown.RevisionOf(*row.message)) {
     row.tag = TagOfRow(engine, view, key.text, *revision, VersionForTag(engine, stored));
   }
   return row;
@@ -189,7 +167,9 @@ absl::StatusOr<ShownRow> ReadWholeRow(const Api& api, const ViewRoute& route, co
   DAYBOOK_RETURN_IF_ERROR(gates.CheckRow(view.model, *stream));
   absl::StatusOr<ShownRow> row = read();
   // In any other projection, an unavailable partition could create a row that is missing.
-  if (is_state || (row.ok() && IsRevisionOf(engine, *stream, *row->message))) return row;
+  if (is_state ||
+      (row.ok() && IsRevisionOf(engine, *stream, route.shown.RevisionOf(*row->message).value_or(Revision()))))
+    return row;
   return whole;
 }
 
@@ -234,12 +214,15 @@ std::uint64_t MissingChanges(const Api& api, const ViewPart& view, const Caller&
 absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key,
                                  ExternalSnapshot external) {
   absl::StatusOr<ShownRow> row = ReadWholeRow(api, route, caller, key, external);
-  if (!row.ok() || route.shown_field == nullptr) return row;
-  const Message* const part = PartOf(*row->message, *route.shown_field, key.element_id);
-  if (part == nullptr) return NoSuchResource();
-  std::unique_ptr<Message> shown(part->New());
-  shown->CopyFrom(*part);
-  return ShownRow{std::move(shown), std::move(row->tag)};
+  if (!row.ok() || route.shown.is_whole_row()) return row;
+  absl::StatusOr<std::string> part = route.shown.Select(row->bytes, key.element_id);
+  if (!part.ok()) return absl::IsNotFound(part.status()) ? route.element_not_found : part.status();
+  row->bytes = *std::move(part);
+  return row;
+}
+
+std::string WireOf(const Api& api, const ViewRoute& route, ShownRow row) {
+  return std::move(row.bytes.append(route.shown.EtagField(api.engine, *row.message)));
 }
 
 }  // namespace daybook::app::internal

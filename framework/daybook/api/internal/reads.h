@@ -47,7 +47,8 @@ struct RowKey {
 
 // A row, or the part of it that its view shows.
 struct ShownRow {
-  std::unique_ptr<Message> message;
+  std::unique_ptr<Message> message;  // the row, as ShownPart::Split leaves it
+  std::string bytes;                 // of what the view shows
   // Its ETag, made of the revision of the aggregate that it shows: the message's field `version`. "" if it has none.
   std::string tag;
 };
@@ -56,6 +57,9 @@ struct ShownRow {
 // kUnavailable CHANGES_PARKED: the view's path names the aggregate, and events of it are parked.
 absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const Caller& caller, const RowKey& key,
                                  ExternalSnapshot external = nullptr);
+
+// Returns what a view sends of a row over gRPC.
+std::string WireOf(const Api& api, const ViewRoute& route, ShownRow row);
 
 struct PageRequest {
   RowKey prefix;

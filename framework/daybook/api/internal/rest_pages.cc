@@ -1,10 +1,13 @@
 #include "daybook/api/internal/rest_pages.h"
 
+#include <algorithm>
 #include <charconv>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/api/internal/lists/field_values.h"
+#include "daybook/app/internal/json/api_fields.h"
 #include "daybook/app/internal/json/json_text.h"
 #include "daybook/base/status.h"
 #include "daybook/http/query.h"
@@ -13,6 +16,31 @@ namespace daybook::app::internal {
 
 VariableValue ValuesOf(const http::Request& request) {
   return [&request](std::string_view variable) { return std::string(request.PathParam(variable)); };
+}
+
+absl::Status FillFromTarget(const PathTemplate& path, const http::Request& request,
+                            std::initializer_list<std::string_view> ignored, Message& message) {
+  const google::protobuf::Descriptor& type = *message.GetDescriptor();
+  for (const std::string& name : path.variables()) {
+    DAYBOOK_RETURN_IF_ERROR(SetFromParameter(*type.FindFieldByName(name), name, request.PathParam(name), message));
+  }
+  DAYBOOK_ASSIGN_OR_RETURN(const http::Query query, http::Query::Parse(request.raw_query()));
+  for (const auto& [name, value] : query.items()) {
+    if (std::ranges::contains(ignored, name)) continue;
+    const FieldDescriptor* const field = FindRestField(type, name);
+    if (field == nullptr || std::ranges::count(path.variables(), name) > 0) {
+      return BadParameter(name, "there is no such parameter here.");
+    }
+    if (!field->is_repeated() && query.All(name).size() > 1)
+      return BadParameter(name, "must not be given more than once.");
+    if (value.empty()) continue;
+    const auto* const oneof = field->containing_oneof();
+    if (oneof != nullptr && message.GetReflection()->HasOneof(message, oneof)) {
+      return BadParameter(name, absl::StrCat("give only one of the parameters for ", oneof->name(), "."));
+    }
+    DAYBOOK_RETURN_IF_ERROR(SetFromParameter(*field, name, value, message));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<PageRequest> ReadPageRequest(RowKey prefix, const http::Request& request) {

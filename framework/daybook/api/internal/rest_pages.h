@@ -1,6 +1,7 @@
 #ifndef DAYBOOK_API_INTERNAL_REST_PAGES_H_
 #define DAYBOOK_API_INTERNAL_REST_PAGES_H_
 
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,10 @@ namespace daybook::app::internal {
 
 // Returns the values of the path's variables. The request outlives the result.
 VariableValue ValuesOf(const http::Request& request);
+
+// Fills a request from the path's variables and the query's parameters, except `ignored`. Fails like ReadPageRequest.
+absl::Status FillFromTarget(const PathTemplate& path, const http::Request& request,
+                            std::initializer_list<std::string_view> ignored, Message& message);
 
 // Parses the parameters of a paged route. Fails with BAD_PARAMETER, or like http::Query::Parse.
 absl::StatusOr<PageRequest> ReadPageRequest(RowKey prefix, const http::Request& request);

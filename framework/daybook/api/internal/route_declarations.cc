@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/app/app.h"
 #include "daybook/app/internal/path_template.h"
+#include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
 
 namespace daybook {
@@ -73,6 +74,64 @@ App& App::Showing(std::string_view field) {
   } else {
     view->shown_field = field;
   }
+  return *this;
+}
+
+App& App::AddRequest(app::internal::RequestPart request) {
+  if (parts_.last_route != RouteKind::kCommand || parts_.commands.back().request) {
+    NoteMisplaced(parts_, "From", "a Command, and only once");
+  } else {
+    parts_.commands.back().request = std::move(request);
+  }
+  return *this;
+}
+
+App& App::AddGuard(std::string_view category, const google::protobuf::Message& command,
+                   app::internal::GuardFactory guard) {
+  bool has_route = false;
+  for (app::internal::CommandPart& route : parts_.commands) {
+    if (route.category != category || route.type != &command || route.guard) continue;
+    route.guard = guard;
+    has_route = true;
+  }
+  if (!has_route) NoteMisplaced(parts_, "Guard", "the routes of its command, and only once");
+  return *this;
+}
+
+App& App::AddFilters(app::internal::FilterPart filters) {
+  if (auto* const list = LastList(parts_, "FilteredBy")) list->filters = std::move(filters);
+  return *this;
+}
+
+App& App::AddHtml(app::internal::HtmlPart html) {
+  if (auto* const list = LastList(parts_, "WithPage")) list->html = std::move(html);
+  return *this;
+}
+
+App& App::AddMissing(std::string_view category, const google::protobuf::Message* type, std::string_view reason,
+                     std::string_view message) {
+  parts_.missing.push_back({std::string(category), type, WithReason(absl::NotFoundError(ToAbsl(message)), reason)});
+  return *this;
+}
+
+App& App::Uuids(std::initializer_list<std::string_view> variables) {
+  parts_.uuid_variables.insert(parts_.uuid_variables.end(), variables.begin(), variables.end());
+  return *this;
+}
+
+App& App::ErrorDomain(std::string_view domain) {
+  parts_.error_domain = domain;
+  return *this;
+}
+
+App& App::BelowView() {
+  app::internal::QueryPart* const query = parts_.last_route == RouteKind::kQuery ? &parts_.queries.back() : nullptr;
+  if (query == nullptr || !query->start || parts_.ViewAbove(*query) == nullptr) {
+    NoteMisplaced(parts_, "BelowView", "an asynchronous Query whose path is below an earlier View of its read model");
+    return *this;
+  }
+  query->is_below_view = true;
+  query->is_shared = true;  // the row has the owner, instead of the request
   return *this;
 }
 

@@ -15,17 +15,20 @@ bool IsOfOtherType(const Message& type, std::string_view bytes) { return !codec:
 
 absl::StatusOr<std::unique_ptr<Message>> ParseRow(const ViewPart& view, std::string_view bytes) {
   std::unique_ptr<Message> row(view.type->New());
-  DAYBOOK_RETURN_IF_ERROR(ParseRowInto(view, bytes, *row));
-  return row;
-}
-
-absl::Status ParseRowInto(const ViewPart& view, std::string_view bytes, Message& row) {
-  const std::optional<std::string_view> own = codec::internal::RowBytesAs(row, bytes);
-  if (own && row.ParseFromArray(own->data(), static_cast<int>(own->size()))) return absl::OkStatus();
+  const std::optional<std::string_view> own = codec::internal::RowBytesAs(*row, bytes);
+  if (own && row->ParseFromArray(own->data(), static_cast<int>(own->size()))) return row;
   return UnreadableRow(view.model, *view.type);
 }
 
 bool IsOfOtherPath(const ViewPart& view, const RowKey& wanted, std::string_view key, const Message& row) {
+  if (view.kind == ViewPart::Kind::kOne && wanted.parts.size() < 2) return false;
+  // Nothing is ambiguous if no value was escaped, and the key has no further separator.
+  std::size_t joined_size = 0;
+  for (const auto& part : wanted.parts) joined_size += part.second.size() + 1;
+  if (joined_size == wanted.text.size() && view.kind == ViewPart::Kind::kList &&
+      !key.substr(joined_size).contains('/')) {
+    return false;
+  }
   std::size_t begin = 0;
   for (const auto& [variable, value] : wanted.parts) {
     const std::string own = TextOf(row, variable);

@@ -19,8 +19,6 @@
 namespace daybook::app::internal {
 namespace {
 
-constexpr std::string_view kWeakTagPrefix = "W/";
-
 // One request. It gets exactly one response, although reads of another database can overlap.
 class ViewCall final : public LiveCall, public std::enable_shared_from_this<ViewCall> {
  public:
@@ -67,7 +65,7 @@ class ViewCall final : public LiveCall, public std::enable_shared_from_this<View
     absl::StatusOr<ViewResponse> response = exchange_->Read(caller_, request_, external);
     if (!response.ok()) return Respond(std::move(response));
     response->missing_changes = missing;
-    response->is_known = conditions_.Knows(response->tag);
+    response->is_known = conditions_.known_tags && conditions_.known_tags->MatchesWeakly(response->tag);
     if (is_waiting_) response->waited = conditions_.wait;
     if (is_last || !response->is_known) return Respond(std::move(response));
     if (is_waiting_.exchange(true)) return;
@@ -109,9 +107,7 @@ class ViewCall final : public LiveCall, public std::enable_shared_from_this<View
   bool has_responded_ ABSL_GUARDED_BY(mu_) = false;
 };
 
-std::string WeakTagOf(std::uint64_t hash) {
-  return absl::StrCat(ToAbsl(kWeakTagPrefix), "\"h", absl::Hex(hash, absl::kZeroPad16), "\"");
-}
+std::string WeakTagOf(std::uint64_t hash) { return absl::StrCat("W/\"h", absl::Hex(hash, absl::kZeroPad16), "\""); }
 
 }  // namespace
 
@@ -124,11 +120,6 @@ absl::StatusOr<ViewConditions> ViewConditions::Parse(const Api& api, Admission::
   if (absl::StatusOr<EntityTags> tags = EntityTags::Parse(known); tags.ok()) conditions.known_tags = *std::move(tags);
   conditions.wait = Prefer::Parse(values("Prefer")).value_or(Prefer()).wait.value_or(absl::ZeroDuration());
   return conditions;
-}
-
-bool ViewConditions::Knows(std::string_view tag) const {
-  if (tag.starts_with(kWeakTagPrefix)) tag.remove_prefix(kWeakTagPrefix.size());
-  return known_tags && (known_tags->anything || std::ranges::count(known_tags->all, tag) > 0);
 }
 
 void ServeView(const std::shared_ptr<const Api>& api, const ViewRoute& route, const Caller& caller, PageRequest request,

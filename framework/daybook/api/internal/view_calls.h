@@ -25,7 +25,8 @@ struct ViewResponse {
   std::string body;
   std::string tag;  // the ETag
   std::uint64_t missing_changes = 0;
-  bool is_known = false;                      // If-None-Match has the tag
+  bool is_known = false;  // If-None-Match has the tag
+  bool is_html = false;
   std::optional<absl::Duration> waited = {};  // the wait that was applied
 };
 
@@ -33,8 +34,6 @@ struct ViewResponse {
 struct ViewConditions {
   // Fails like Pipeline::PlacesOf.
   static absl::StatusOr<ViewConditions> Parse(const Api& api, Admission::Values values);
-
-  bool Knows(std::string_view tag) const;
 
   LogPlaces places;
   std::optional<EntityTags> known_tags = {};

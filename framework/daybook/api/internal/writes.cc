@@ -11,6 +11,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/api/internal/api.h"
+#include "daybook/api/internal/grpc_command.h"
 #include "daybook/api/internal/pipeline_access.h"
 #include "daybook/app/internal/path_template.h"
 #include "daybook/base/reason.h"
@@ -28,16 +30,43 @@ absl::Status AmbiguousKey(const std::string& variable) {
                     "BAD_PARAMETER");
 }
 
+// Executes the command, with the route's own guard after the caller's.
+void ExecutePart(const CommandPart& part, const CommandRoute* route, Engine& engine, std::string_view id,
+                 Message& command, runtime::CommandOptions&& options, StateGuard guard,
+                 runtime::OutcomeHandler&& decided) {
+  if (route != nullptr && route->part->guard) {
+    absl::StatusOr<StateGuard> own = route->part->guard(engine, id);
+    if (!own.ok()) return decided(own.status());
+    guard = [first = std::move(guard), second = *std::move(own)](const Message& state) {
+      const absl::Status allowed = first ? first(state) : absl::OkStatus();
+      return allowed.ok() ? second(state) : allowed;
+    };
+  }
+  part.execute(EngineCore::Of(engine).command_handler(part.category), id, command, std::move(options), std::move(guard),
+               std::move(decided));
+}
+
 // A create may be attempted with several keys, so each attempt gets a copy of the command.
-PipelineAccess::Submit SubmitCopies(const CommandPart& part, std::shared_ptr<const Message> command, StateGuard guard) {
+PipelineAccess::Submit SubmitCopies(WriteRequest& request, StateGuard guard) {
   return
-      [&part, command = std::move(command), guard = std::move(guard)](
+      [&part = *request.part, route = request.route,
+       command = std::shared_ptr<const Message>(std::move(request.command)), guard = std::move(guard)](
           Engine& engine, std::string_view id, runtime::CommandOptions&& options, runtime::OutcomeHandler&& decided) {
         const std::unique_ptr<Message> copy(command->New());
         copy->CopyFrom(*command);
-        part.execute(EngineCore::Of(engine).command_handler(part.category), id, *copy, std::move(options), guard,
-                     std::move(decided));
+        ExecutePart(part, route, engine, id, *copy, std::move(options), guard, std::move(decided));
       };
+}
+
+Write WriteOfRequest(const Pipeline& pipeline, WriteRequest& request) {
+  if (const std::optional<SentRequest>& sent = request.sent) {
+    return pipeline.WriteOf(std::move(request.head), sent->verb, sent->path, sent->content);
+  }
+  // The fingerprint covers the command, not its spelling, because a retry may use the other protocol.
+  std::string content;
+  codec::AppendDeterministically(*request.command, content);
+  const std::string resource = request.head.resource;
+  return pipeline.WriteOf(std::move(request.head), request.command->GetDescriptor()->full_name(), resource, content);
 }
 
 // Replaces an empty mask and "*" with paths (AIP-134). The fields that select the resource are never updated. A change
@@ -72,16 +101,16 @@ const google::protobuf::FieldDescriptor* PatchMaskOf(const CommandPart& part) {
 }
 
 void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&& request, WriteHandler done) {
-  CompleteUpdateMask(*request.part, *request.command);
+  if (request.route != nullptr && !request.route->path.uuid_variables().empty()) {
+    request.id = request.route->path.Canonical("id", std::move(request.id));
+    if (!request.sent) CanonicaliseVariables(request.route->path, *request.command);
+  }
+  if (!request.sent) CompleteUpdateMask(*request.part, *request.command);
   absl::StatusOr<StateGuard> guard =
       PipelineAccess(pipeline).GuardOf(caller, request.part->category, *request.command, request.id);
   if (!guard.ok()) return done(guard.status());
-  // The fingerprint covers the command, not its spelling, because a retry may use the other protocol.
-  std::string content;
-  codec::AppendDeterministically(*request.command, content);
-  const std::string resource = request.head.resource;
-  Write write =
-      pipeline.WriteOf(std::move(request.head), request.command->GetDescriptor()->full_name(), resource, content);
+  Write write = WriteOfRequest(pipeline, request);
+  if (request.route != nullptr) write.not_found = request.route->not_found;
   write.options.deadline = std::min(write.options.deadline, request.deadline);
   write.options.rights = RightsOf(caller);
   write.creates = request.id.empty();
@@ -97,11 +126,11 @@ void ExecuteWrite(const Pipeline& pipeline, const Caller& caller, WriteRequest&&
   const CommandPart& part = *request.part;
   const auto submit_once = [&](Engine& engine, std::string_view id, runtime::CommandOptions&& options,
                                runtime::OutcomeHandler&& decided) {
-    part.execute(EngineCore::Of(engine).command_handler(part.category), id, *request.command, std::move(options),
-                 *std::move(guard), std::move(decided));
+    ExecutePart(part, request.route, engine, id, *request.command, std::move(options), *std::move(guard),
+                std::move(decided));
   };
   PipelineAccess::Submit submit = std::ref(submit_once);
-  if (write.creates) submit = SubmitCopies(part, std::move(request.command), *std::move(guard));
+  if (write.creates) submit = SubmitCopies(request, *std::move(guard));
   PipelineAccess(pipeline).ExecuteWith(part.category, std::move(submit), std::move(write), std::move(done));
 }
 

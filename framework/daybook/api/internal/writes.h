@@ -2,6 +2,7 @@
 #define DAYBOOK_API_INTERNAL_WRITES_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/time/time.h"
@@ -12,6 +13,16 @@
 
 namespace daybook::app::internal {
 
+struct CommandRoute;
+
+// What the fingerprint of an App::From request covers. The command would not do, because its conversion can change
+// with any release, and a retry must still match.
+struct SentRequest {
+  std::string verb;
+  std::string path;
+  std::string content;
+};
+
 // A request to a declared command route, over REST or gRPC.
 struct WriteRequest {
   const CommandPart* part;
@@ -20,7 +31,9 @@ struct WriteRequest {
   std::string id = {};        // the aggregate's; "" = a new one
   std::string shown_by = {};  // the read model that the answer is taken from; "" = none
   absl::Time deadline = absl::InfiniteFuture();
-  std::string ambiguous = {};  // CommandRoute::AmbiguousVariable: the aggregate must exist already
+  std::string ambiguous = {};           // CommandRoute::AmbiguousVariable: the aggregate must exist already
+  const CommandRoute* route = nullptr;  // null for an embedded call of a command without a route
+  std::optional<SentRequest> sent = {};
 };
 
 // Returns the command's field `update_mask` if Daybook fills it: in a PATCH, and in a call of an embedded app.

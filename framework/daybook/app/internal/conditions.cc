@@ -170,10 +170,9 @@ std::optional<std::string> Preconditions::WhyNever() const {
   return "No resource ever has the ETag in If-Match. Read the resource, and send the ETag of that response.";
 }
 
-bool NoneMatchNames(const std::vector<std::string_view>& headers, std::string_view tag) {
-  if (headers.empty()) return false;
-  const absl::StatusOr<EntityTags> tags = EntityTags::Parse(headers);
-  return tags.ok() && (tags->anything || std::find(tags->all.begin(), tags->all.end(), tag) != tags->all.end());
+bool EntityTags::MatchesWeakly(std::string_view tag) const {
+  if (tag.starts_with("W/")) tag.remove_prefix(2);
+  return anything || std::ranges::contains(all, tag);
 }
 
 absl::StatusOr<Prefer> Prefer::Parse(const std::vector<std::string_view>& headers) {

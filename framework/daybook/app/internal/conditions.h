@@ -39,6 +39,9 @@ struct EntityTags {
 
   // Parses repeated headers as one list. kInvalidArgument: the value is neither * nor a list of quoted entity tags.
   static absl::StatusOr<EntityTags> Parse(const std::vector<std::string_view>& headers);
+
+  // Compares as If-None-Match does.
+  bool MatchesWeakly(std::string_view tag) const;
 };
 
 // The preconditions of a write, for optimistic concurrency.
@@ -51,9 +54,6 @@ struct Preconditions {
   // Returns a human-readable explanation if no revision can meet them.
   std::optional<std::string> WhyNever() const;
 };
-
-// Returns whether If-None-Match contains `tag`. A malformed header matches nothing.
-bool NoneMatchNames(const std::vector<std::string_view>& headers, std::string_view tag);
 
 // A parsed Prefer header (RFC 7240), such as `Prefer: wait=5, models="list.v1"`.
 struct Prefer {

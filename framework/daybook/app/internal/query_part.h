@@ -33,7 +33,7 @@ struct QueryPart {
   std::vector<QueryPart> PerSource() const;
 
   std::string path;
-  std::string model;
+  std::string model;                    // "" for a Lookup
   const Message* request;               // the default instance
   const Message* response;              // the default instance
   codec::internal::RowTypes rows = {};  // empty if `start` is set
@@ -44,6 +44,7 @@ struct QueryPart {
   std::vector<rules::CallerRule> caller_rules = {};
   bool is_unprotected = false;
   std::vector<Source> more_sources = {};
+  bool is_below_view = false;
 };
 
 template <class Response>
@@ -74,6 +75,16 @@ QueryPart QueryPartOf(std::string_view path, Handler handler) {
       handler(static_cast<const Request&>(request), caller, std::move(reply));
     };
   }
+  return part;
+}
+
+template <class Request, class Response>
+QueryPart LookupPartOf(std::string_view path, absl::StatusOr<Response> (*handler)(const Request&)) {
+  QueryPart part = {std::string(path), "", &Request::default_instance(), &Response::default_instance()};
+  part.start = [handler](const QueryPart::Message& request, const Caller&, QueryPart::Reply done) {
+    done(UntypedResponse(handler(static_cast<const Request&>(request))));
+  };
+  part.is_shared = true;
   return part;
 }
 

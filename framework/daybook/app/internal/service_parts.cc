@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "daybook/app/internal/conditions.h"
 #include "daybook/app/internal/path_template.h"
 #include "daybook/app/internal/schemas/model_records.h"
@@ -19,6 +20,7 @@ bool ServiceParts::DeclaresLists() const {
 }
 
 std::vector<QueryPart> QueryPart::PerSource() const {
+  if (model.empty()) return {};
   std::vector<QueryPart> parts(1 + more_sources.size(), *this);
   for (std::size_t i = 0; i < more_sources.size(); ++i) {
     parts[i + 1].model = more_sources[i].model;
@@ -33,15 +35,31 @@ std::vector<QueryPart> ServiceParts::QueriesPerSource() const {
   return all;
 }
 
-const google::protobuf::FieldDescriptor* ViewPart::ShownField() const {
-  return shown_field.empty() ? nullptr : type->GetDescriptor()->FindFieldByName(shown_field);
+const ViewPart* ServiceParts::ViewAbove(const QueryPart& query) const {
+  const auto view = std::ranges::find_if(views, [&](const ViewPart& one) {
+    return one.kind == ViewPart::Kind::kOne && one.model == query.model &&
+           PathTemplate(query.path).IsAtOrBelow(PathTemplate(one.path));
+  });
+  return view == views.end() ? nullptr : &*view;
+}
+
+std::vector<const google::protobuf::FieldDescriptor*> ViewPart::ShownFields() const {
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  const google::protobuf::Descriptor* outer = type->GetDescriptor();
+  for (const absl::string_view name : absl::StrSplit(shown_field, '.', absl::SkipEmpty())) {
+    const google::protobuf::FieldDescriptor* const field = outer->FindFieldByName(std::string(name));
+    if (field == nullptr || field->message_type() == nullptr || field->is_map()) return {};
+    if (!fields.empty() && fields.back()->is_repeated()) return {};
+    outer = fields.emplace_back(field)->message_type();
+  }
+  return fields;
 }
 
 std::vector<std::string> ViewPart::KeyVariables() const {
   if (kind == Kind::kTotals) return {};
   std::vector<std::string> variables = PathTemplate(path).variables();
-  const auto* const shown = ShownField();
-  if (shown != nullptr && shown->is_repeated() && !variables.empty()) variables.pop_back();
+  const auto shown = ShownFields();
+  if (!shown.empty() && shown.back()->is_repeated() && !variables.empty()) variables.pop_back();
   return variables;
 }
 

@@ -20,6 +20,7 @@
 #include "daybook/app/internal/access/admission.h"
 #include "daybook/app/internal/event_parts.h"
 #include "daybook/app/internal/query_part.h"
+#include "daybook/app/internal/request_parts.h"
 #include "daybook/bus/internal/command_router.h"
 #include "daybook/codec/event_codec.h"
 #include "daybook/codec/internal/row_writer.h"
@@ -181,7 +182,13 @@ struct AggregatePart {
   bool is_used_by_others = false;             // a Decide of the program reads or changes it
 };
 
+// Returns what App::Guard asks of an aggregate's state.
+using GuardFactory = std::function<absl::StatusOr<StateGuard>(Engine& engine, std::string_view id)>;
+
 struct CommandPart {
+  // Returns the default instance of what callers send.
+  const Message& RequestType() const { return request ? *request->type : *type; }
+
   http::Method method;
   std::string path;
   std::string category;
@@ -191,6 +198,9 @@ struct CommandPart {
   std::vector<rules::CallerRule> caller_rules = {};
   bool is_unprotected = false;
   bool requires_if_match = false;
+  bool needs_all_clients = false;
+  std::optional<RequestPart> request = {};  // nullopt = callers send the command itself
+  GuardFactory guard = {};
 };
 
 struct ModelPart {
@@ -210,8 +220,8 @@ struct ModelPart {
 struct ViewPart {
   enum class Kind { kOne, kList, kTotals };
 
-  // Returns the field that App::Showing names, or null.
-  const google::protobuf::FieldDescriptor* ShownField() const;
+  // Returns the message fields that App::Showing names, from the outermost one. It is empty if there are no such fields.
+  std::vector<const google::protobuf::FieldDescriptor*> ShownFields() const;
   // Returns the path's variables that make the rows' keys.
   std::vector<std::string> KeyVariables() const;
 
@@ -230,6 +240,8 @@ struct ViewPart {
   std::string shown_field = {};               // "" = responses have the whole row
   std::vector<totals::Group> groups = {};
   std::vector<std::string> summed = {};
+  std::optional<FilterPart> filters = {};  // nullopt = callers filter by the rows' fields
+  std::optional<HtmlPart> html = {};
 };
 
 // Decodes a stored event into the events that it stands for today.
@@ -301,6 +313,13 @@ struct ProtectionPart {
   rules::CallerRule rule;
 };
 
+// The error of App::IfMissing.
+struct MissingPart {
+  std::string category;  // "" for a message type
+  const Message* type;   // the default instance; null for an aggregate
+  absl::Status error;
+};
+
 // Says whose aggregates a process manager or an outbox may change.
 struct ProcessReach {
   std::string category;
@@ -324,6 +343,10 @@ struct ServiceParts {
   std::string owner_field;                   // "" = not declared
   std::vector<std::string> shared_categories;
   std::string operations_path = "/operations";
+  std::vector<std::string> uuid_variables;
+  std::vector<MissingPart> missing;
+  std::string error_domain;  // "" = the service's name
+  bool has_default_rights = false;
   enum class Route { kNone, kCommand, kView, kHistory, kQuery };
   Route last_route = Route::kNone;  // the kind of the most recently declared route
   bool follows_route = false;       // no aggregate, read model or extension was added since
@@ -345,6 +368,9 @@ struct ServiceParts {
   std::string FirstVersionOf(std::string model) const;
   bool DeclaresRoutes() const { return !commands.empty() || !views.empty() || !histories.empty() || !queries.empty(); }
   bool DeclaresLists() const;
+  // Returns the first view of the query's read model whose path the query's path is below, or null.
+  const ViewPart* ViewAbove(const QueryPart& query) const;
+
   // Returns each query once for each of its read models.
   std::vector<QueryPart> QueriesPerSource() const;
 };

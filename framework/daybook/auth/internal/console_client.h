@@ -15,7 +15,7 @@
 #include "daybook/auth/internal/provider_client.h"
 #include "daybook/auth/internal/verifier.h"
 #include "daybook/base/internal/periodic_task.h"
-#include "daybook/base/internal/secret_file.h"
+#include "daybook/base/secret_file.h"
 
 namespace daybook::auth::internal {
 

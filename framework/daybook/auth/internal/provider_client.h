@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "daybook/auth/oidc.h"
-#include "daybook/base/internal/url.h"
+#include "daybook/base/url.h"
 #include "daybook/http/clients.h"
 
 namespace daybook::auth::internal {

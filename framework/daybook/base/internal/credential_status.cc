@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "daybook/base/internal/secret_file.h"
+#include "daybook/base/secret_file.h"
 
 namespace daybook::internal {
 namespace {

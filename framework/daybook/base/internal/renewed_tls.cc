@@ -11,9 +11,9 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/internal/certificates.h"
 #include "daybook/base/internal/periodic_task.h"
-#include "daybook/base/internal/secret_file.h"
 #include "daybook/base/internal/tls.h"
 #include "daybook/base/log.h"
+#include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
 
 namespace daybook::internal {

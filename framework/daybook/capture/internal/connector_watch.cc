@@ -17,10 +17,10 @@
 #include "daybook/base/clock.h"
 #include "daybook/base/config.h"
 #include "daybook/base/hash.h"
-#include "daybook/base/internal/url.h"
 #include "daybook/base/internal/wait.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/base/url.h"
 #include "daybook/http/client.h"
 #include "daybook/http/internal/send_and_wait.h"
 

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "daybook/base/internal/secret_file.h"
-#include "daybook/base/internal/url.h"
+#include "daybook/base/secret_file.h"
+#include "daybook/base/url.h"
 #include "daybook/capture/internal/live_gateway.h"
 #include "daybook/http/client.h"
 

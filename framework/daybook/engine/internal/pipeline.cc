@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "daybook/app/internal/access/access_rules.h"
 #include "daybook/app/internal/creation.h"
 #include "daybook/app/internal/identifiers.h"
@@ -22,6 +21,10 @@
 
 namespace daybook::app {
 namespace {
+
+absl::Status PipelineError(absl::StatusCode code, std::string_view reason, const auto&... message) {
+  return WithReason(absl::Status(code, absl::StrCat(message...)), reason);
+}
 
 // The caller may have meant a new request, so success would be wrong.
 absl::Status KeyExpired() {
@@ -40,29 +43,16 @@ struct Pipeline::Impl : ApiContext {
     if (models.ServedNames().size() == caught_up.size()) constant_names = NamesForCallers(models);
   }
 
-  // Applies PipelineOptions::messages.
-  absl::Status Reword(absl::Status error, std::string_view subject = "") const {
-    const auto message = options.messages.find(ReasonOf(error));
-    if (message == options.messages.end()) return error;
-    absl::Status reworded(error.code(), absl::StrReplaceAll(message->second, {{"{}", ToAbsl(subject)}}));
-    error.ForEachPayload([&](absl::string_view type, const absl::Cord& value) { reworded.SetPayload(type, value); });
-    return reworded;
-  }
-  absl::Status Error(absl::StatusCode code, std::string_view reason, absl::string_view message,
-                     std::string_view subject = "") const {
-    return Reword(WithReason(absl::Status(code, absl::StrReplaceAll(message, {{"{}", ToAbsl(subject)}})), reason),
-                  subject);
-  }
-
-  absl::Status Conflict(const StreamId& stream, Revision found, const Preconditions& conditions) const {
+  absl::Status Conflict(const StreamId& stream, Revision found, const Preconditions& conditions,
+                        const absl::Status& not_found) const {
     if (found != Revision()) {
-      return Error(absl::StatusCode::kAborted, "REVISION_CONFLICT",
-                   "The ETag is now {}, which does not meet the request's If-Match or If-None-Match.",
-                   history->TagOf(stream, found));
+      return PipelineError(absl::StatusCode::kAborted, "REVISION_CONFLICT", "The ETag is now ",
+                           history->TagOf(stream, found),
+                           ", which does not meet the request's If-Match or If-None-Match.");
     }
-    if (!options.not_found.ok()) return options.not_found;
+    if (!not_found.ok()) return not_found;
     if (conditions.if_match && !conditions.if_match->anything) {
-      return Error(absl::StatusCode::kNotFound, "NOT_FOUND", "No resource has this id.");
+      return PipelineError(absl::StatusCode::kNotFound, "NOT_FOUND", "No resource has this id.");
     }
     return WithReason(absl::AbortedError("If-Match requires an existing resource, but this one does not exist."),
                       "REVISION_CONFLICT");
@@ -82,10 +72,10 @@ struct Pipeline::Impl : ApiContext {
       return !refused->has_value();
     };
     return [self = std::move(self), stream = std::move(stream), conditions = std::move(write.conditions), refused,
-            unresolved = std::move(unresolved),
+            unresolved = std::move(unresolved), not_found = std::move(write.not_found),
             done = std::move(done)](absl::StatusOr<runtime::CommandOutcome> outcome) mutable {
       if (ReasonOf(outcome.status()) != "REVISION_MISMATCH" || !*refused) return done(std::move(outcome));
-      done(unresolved.ok() ? self->Conflict(stream, **refused, conditions) : unresolved);
+      done(unresolved.ok() ? self->Conflict(stream, **refused, conditions, not_found) : unresolved);
     };
   }
 
@@ -115,15 +105,12 @@ http::Handler Pipeline::Admit(CallerHandler handler) const {
   return Admitting(impl_->admission, impl_->options.service, std::move(handler));
 }
 
-absl::Status Pipeline::Denied() const { return impl_->Reword(internal::Denied()); }
+absl::Status Pipeline::Denied() const { return internal::Denied(); }
 
 absl::StatusOr<internal::StateGuard> Pipeline::GuardOf(const Caller& caller, std::string_view category,
                                                        const internal::Message& command, std::string_view key) const {
   DAYBOOK_RETURN_IF_ERROR(CheckWritable());
-  absl::StatusOr<internal::StateGuard> guard =
-      internal::EngineCore::Of(*impl_->engine).access().GuardOf(caller, category, key, command);
-  if (!guard.ok()) return impl_->Reword(guard.status());
-  return guard;
+  return internal::EngineCore::Of(*impl_->engine).access().GuardOf(caller, category, key, command);
 }
 
 absl::StatusOr<Write> Pipeline::ParseWrite(const Caller& caller, const http::Request& request) const {
@@ -151,9 +138,9 @@ Write Pipeline::WriteOf(WriteHead head, std::string_view verb, std::string_view 
 
 absl::Status Pipeline::CheckWritable() const {
   if (impl_->engine != nullptr) return absl::OkStatus();
-  return impl_->Error(absl::StatusCode::kUnimplemented, "NOT_SERVED_HERE",
-                      "This process only serves queries. Send writes and operation lookups to the command service, or "
-                      "start both with --writes_address.");
+  return PipelineError(absl::StatusCode::kUnimplemented, "NOT_SERVED_HERE",
+                       "This process only serves queries. Send writes and operation lookups to the command service, or "
+                       "start both with --writes_address.");
 }
 
 void Pipeline::ExecuteWith(std::string_view category, Submit submit, Write write, WriteHandler done) const {
@@ -163,7 +150,8 @@ void Pipeline::ExecuteWith(std::string_view category, Submit submit, Write write
   }
   std::vector<std::string> awaited = write.prefer.models;
   if (write.prefer.wait) {
-    if (awaited.empty() || !CheckModelNames(awaited).ok()) awaited = NamesForCallers(impl_->models);
+    if (!CheckModelNames(awaited).ok()) write.prefer.models.clear();  // Preference-Applied must not name them
+    if (write.prefer.models.empty()) awaited = NamesForCallers(impl_->models);
     if (!write.response_model.empty() && std::count(awaited.begin(), awaited.end(), write.response_model) == 0) {
       awaited.push_back(std::move(write.response_model));
     }
@@ -171,7 +159,6 @@ void Pipeline::ExecuteWith(std::string_view category, Submit submit, Write write
   runtime::OutcomeHandler decided = [impl = impl_, awaited = std::move(awaited), prefer = std::move(write.prefer),
                                      done =
                                          std::move(done)](absl::StatusOr<runtime::CommandOutcome>&& outcome) mutable {
-    if (absl::IsPermissionDenied(outcome.status())) return done(impl->Reword(outcome.status()));
     if (!outcome.ok()) return done(outcome.status());
     if (outcome->expired) return done(KeyExpired());
     if (outcome->rejection || !prefer.wait) return done(impl->ResultOf(*std::move(outcome)));
@@ -217,10 +204,10 @@ Answer Pipeline::ResponseTo(const absl::StatusOr<WriteResult>& result, absl::Fun
 
 absl::StatusOr<WriteResult> Pipeline::FindOperation(const Caller& caller, std::string_view id) const {
   DAYBOOK_RETURN_IF_ERROR(CheckWritable());
-  const auto unknown = [this] {
-    return impl_->Error(absl::StatusCode::kNotFound, "OPERATION_NOT_FOUND",
-                        "There is no such operation. It was never accepted, or its outcome has expired. In a "
-                        "cluster, send the write's Consistency-Token, because this replica may be behind.");
+  const auto unknown = [] {
+    return PipelineError(absl::StatusCode::kNotFound, "OPERATION_NOT_FOUND",
+                         "There is no such operation. It was never accepted, or its outcome has expired. In a "
+                         "cluster, send the write's Consistency-Token, because this replica may be behind.");
   };
   const auto hidden = [] {
     return WithReason(absl::PermissionDeniedError("The caller did not send this operation, or it does not exist."),
@@ -232,9 +219,7 @@ absl::StatusOr<WriteResult> Pipeline::FindOperation(const Caller& caller, std::s
   absl::StatusOr<runtime::CommandOutcome> outcome = engine.FindOutcome(parsed->partition, parsed->command_id);
   if (!outcome.ok() && !absl::IsNotFound(outcome.status())) return outcome.status();
   const bool is_restricted = internal::EngineCore::Of(engine).access().RestrictsOutcomes(caller);
-  const std::string& only = impl_->options.category;
-  if (!outcome.ok() || (!only.empty() && outcome->stream.category() != only))
-    return is_restricted ? hidden() : unknown();
+  if (!outcome.ok()) return is_restricted ? hidden() : unknown();
   if (is_restricted) {
     const auto load = [&] {
       return internal::EngineCore::Of(engine).command_handler(outcome->stream.category()).Load(outcome->stream.key());
@@ -288,8 +273,8 @@ void Pipeline::WhenFresh(std::string_view model, const LogPlaces& places, absl::
       [self = *this, name = std::string(model), done = std::move(done)](const absl::Status& reached) mutable {
         if (reached.ok() || ReasonOf(reached) == "CHANGES_PARKED") return done(reached);
         if (absl::Status usable = self.CheckCaughtUp(name); !usable.ok()) return done(std::move(usable));
-        done(self.impl_->Error(absl::StatusCode::kUnavailable, "NOT_YET_SHOWN",
-                               "The read model {} has not caught up with the consistency token. Try again.", name));
+        done(PipelineError(absl::StatusCode::kUnavailable, "NOT_YET_SHOWN", "The read model ", name,
+                           " has not caught up with the consistency token. Try again."));
       });
 }
 
@@ -305,7 +290,7 @@ absl::Status Pipeline::CheckRow(std::string_view model, const StreamId& stream) 
   if (impl_->engine == nullptr) return whole;
   internal::ModelGates& gates = internal::EngineCore::Of(*impl_->engine).gates();
   if (!gates.MayServeRows(whole)) return whole;
-  return impl_->Reword(gates.CheckRow(model, stream), impl_->models.ServedVersion(model));
+  return gates.CheckRow(model, stream);
 }
 
 absl::Status Pipeline::CheckCaughtUp(std::string_view model) const {
@@ -318,26 +303,23 @@ absl::Status Pipeline::CheckCaughtUp(std::string_view model) const {
   const std::string served = impl_->models.ServedVersion(model);
   const auto gate = has_flag ? flag : impl_->caught_up.find(served);
   DAYBOOK_CHECK(gate != impl_->caught_up.end(), "the service has such a read model");
-  const absl::Status usable = internal::CheckServedModel(impl_->models, served, gate->second);
-  return usable.ok() ? usable : impl_->Reword(usable, served);
+  return internal::CheckServedModel(impl_->models, served, gate->second);
 }
 
 absl::Status Pipeline::CheckModelNames(const std::vector<std::string>& names) const {
   for (const std::string& name : names) {
     const std::vector<std::string> known = NamesForCallers(impl_->models);
     if (std::count(known.begin(), known.end(), impl_->models.ServedVersion(name)) > 0) continue;
-    return impl_->Error(absl::StatusCode::kInvalidArgument, "UNKNOWN_READ_MODEL",
-                        absl::StrCat("There is no read model \"{}\"; there are: ", absl::StrJoin(known, ", "), "."),
-                        name);
+    return PipelineError(absl::StatusCode::kInvalidArgument, "UNKNOWN_READ_MODEL", "There is no read model \"", name,
+                         "\"; there are: ", absl::StrJoin(known, ", "), ".");
   }
   return absl::OkStatus();
 }
 
 absl::Status Pipeline::CheckParked(std::string_view model, std::string_view id) const {
   if (impl_->models.ParkedEvents(model) == 0 || !impl_->models.IsParked(model, id)) return absl::OkStatus();
-  return impl_->Error(absl::StatusCode::kUnavailable, "CHANGES_PARKED",
-                      "The read model {} failed to apply an event for this resource. An operator has to repair it.",
-                      model);
+  return PipelineError(absl::StatusCode::kUnavailable, "CHANGES_PARKED", "The read model ", ToAbsl(model),
+                       " failed to apply an event for this resource. An operator has to repair it.");
 }
 
 absl::StatusOr<std::uint64_t> Pipeline::MissingChanges(std::string_view model, const Caller& caller) const {

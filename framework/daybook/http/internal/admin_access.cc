@@ -11,8 +11,8 @@
 #include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/environment.h"
 #include "daybook/base/internal/peer_secret.h"
-#include "daybook/base/internal/url.h"
 #include "daybook/base/status.h"
+#include "daybook/base/url.h"
 
 namespace daybook::http {
 namespace {

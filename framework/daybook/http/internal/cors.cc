@@ -11,9 +11,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "daybook/base/internal/url.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/strings.h"
+#include "daybook/base/url.h"
 #include "daybook/http/problem.h"
 
 namespace daybook::http::internal {

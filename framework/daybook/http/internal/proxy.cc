@@ -14,7 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "daybook/base/internal/environment.h"
-#include "daybook/base/internal/url.h"
+#include "daybook/base/url.h"
 #include "daybook/http/query.h"
 
 namespace daybook::http::internal {

@@ -12,7 +12,7 @@
 #include "absl/synchronization/mutex.h"
 #include "daybook/base/internal/backoff.h"
 #include "daybook/base/internal/periodic_task.h"
-#include "daybook/base/internal/secret_file.h"
+#include "daybook/base/secret_file.h"
 #include "daybook/kafka/internal/kafka_bus.h"
 
 namespace daybook::bus::internal {

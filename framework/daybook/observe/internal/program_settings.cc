@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "daybook/base/config.h"
-#include "daybook/base/internal/url.h"
 #include "daybook/base/log.h"
 #include "daybook/base/status.h"
+#include "daybook/base/url.h"
 #include "daybook/observe/program.h"
 
 DAYBOOK_FLAG(std::string, log_level, "Logging", "info",

@@ -11,9 +11,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "daybook/base/config.h"
-#include "daybook/base/internal/secret_file.h"
-#include "daybook/base/internal/url.h"
+#include "daybook/base/secret_file.h"
 #include "daybook/base/status.h"
+#include "daybook/base/url.h"
 #include "daybook/http/internal/send_and_wait.h"
 #include "daybook/http/query.h"
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/lists/text_folding.h"
 #include "daybook/api/internal/reads.h"
+#include "daybook/app/internal/json/api_fields.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/strings.h"
 
@@ -115,7 +116,7 @@ absl::Status SetFromParameter(const FieldDescriptor& field, std::string_view par
     if (SetFromText(field, text, message)) return absl::OkStatus();
     std::string advice = "the field cannot have this value.";
     for (int i = 0; field.enum_type() != nullptr && i < field.enum_type()->value_count(); ++i) {
-      absl::StrAppend(&advice, i == 0 ? " It has the values " : ", ", field.enum_type()->value(i)->name(),
+      absl::StrAppend(&advice, i == 0 ? " It has the values " : ", ", JsonNameOf(field, *field.enum_type()->value(i)),
                       i + 1 == field.enum_type()->value_count() ? "." : "");
     }
     if (text.contains(',')) advice += " For several values, repeat the parameter.";

@@ -10,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "daybook/api/internal/grpc_command.h"
 #include "daybook/api/internal/lists/list_criteria.h"
+#include "daybook/app/internal/json/api_fields.h"
 #include "daybook/app/message_json.h"
 
 namespace daybook::app::internal {
@@ -19,7 +20,8 @@ std::string ListParameterOf(const google::protobuf::Descriptor& row, std::string
   const std::size_t separator = name.rfind('_');
   if (separator == std::string::npos || row.FindFieldByName(name) != nullptr) return name;
   const std::string suffix = name.substr(separator + 1);
-  if (std::ranges::count(kRangeOperators, suffix) > 0 || suffix == kNotEqualOperator || suffix == kEmptyOperator) {
+  if (std::ranges::count(kRangeOperators, suffix) > 0 || suffix == kNotEqualOperator || suffix == kEmptyOperator ||
+      suffix == kPrefixOperator) {
     name[separator] = '.';
   }
   return name;
@@ -56,12 +58,13 @@ PageRequest PageRequestOf(const ViewRoute& route, const Message& request) {
   for (const FieldDescriptor* const field : fields) {
     const std::string name(field->name());
     if (std::ranges::count(route.path.variables(), name) > 0 || IsIgnoredField(route.fields, *field)) continue;
+    const bool is_grpc_only = ApiOf(*field).grpc_only();
     for (std::string& value : ParameterValuesOf(request, *field)) {
-      if (name == "cursor") {
+      if (name == "cursor" || (name == "page_token" && is_grpc_only)) {
         asked.cursor = std::move(value);
-      } else if (name == "limit") {
+      } else if (name == "limit" || (name == "page_size" && is_grpc_only)) {
         if (!absl::SimpleAtoi(value, &asked.limit)) asked.limit = 0;  // refused with the others out of range
-      } else {
+      } else if (!is_grpc_only && !route.part->filters) {
         asked.filters.emplace_back(ListParameterOf(*route.part->type->GetDescriptor(), name), std::move(value));
       }
     }

@@ -26,7 +26,7 @@ absl::Status AddFilterValue(const FieldDescriptor& field, const std::string& nam
   const std::unique_ptr<Message> example(list.type->New());
   DAYBOOK_RETURN_IF_ERROR(SetFromParameter(field, name, text, *example));
   const bool is_new = values.exact.insert(ExactValuesOf(*example, field).front()).second;
-  if (is_new && list.IsIndexed(&field)) values.terms.push_back(TermOf(field, *example));
+  if (is_new) values.texts.push_back(text);
   if (values.exact.size() <= kFilterValuesMax) return absl::OkStatus();
   return BadParameter(name, absl::StrCat("expected at most ", kFilterValuesMax, " values."));
 }
@@ -43,7 +43,8 @@ absl::Status AddRangeBound(const FieldDescriptor* field, const std::string& name
                            ListCriteria& criteria) {
   const std::string comparison = name.substr(field->name().size() + 1);
   if (std::ranges::count(kRangeOperators, comparison) == 0) {
-    return BadParameter(name, "a filter ends with .ne, .empty, .gt, .gte, .lt or .lte, and nested fields have none.");
+    return BadParameter(
+        name, "a filter ends with .ne, .empty, .prefix, .gt, .gte, .lt or .lte, and nested fields have none.");
   }
   if (!TakesRange(*field)) return BadParameter(name, "only numbers, text and times have ranges.");
   // A shorter bound compares with a truncated sort key as it does with the whole text.
@@ -109,7 +110,10 @@ absl::Status AddListOption(const FieldDescriptor* field, const std::string& name
   if (name == criteria.list->ParameterName("q")) return SetSearch(name, text, criteria);
   if (field == nullptr) return BadParameter(name, "there is no such parameter here.");
   if (HasOperator(name, *field, kEmptyOperator)) return SetEmptiness(*field, name, text, criteria);
-  return AddRangeBound(field, name, text, criteria);
+  if (!HasOperator(name, *field, kPrefixOperator)) return AddRangeBound(field, name, text, criteria);
+  if (field->type() != FieldDescriptor::TYPE_STRING) return BadParameter(name, "only text has a prefix.");
+  if (std::string prefix = FoldPhrase(text); !prefix.empty()) criteria.prefixes[field] = std::move(prefix);
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -146,6 +150,10 @@ bool ListCriteria::Admits(const Message& row) const {
   }
   for (const auto& [field, is_empty] : emptiness) {
     if (IsEmptyField(row, *field) != is_empty) return false;
+  }
+  for (const auto& [field, prefix] : prefixes) {
+    const auto has_prefix = [&](const std::string& text) { return FoldPhrase(text).starts_with(prefix); };
+    if (std::ranges::none_of(ExactValuesOf(row, *field), has_prefix)) return false;
   }
   for (const auto& [field, range] : ranges) {
     const Span& span = range.at(SortDirection::kAscending);

@@ -19,16 +19,17 @@ namespace daybook::app::internal {
 
 // The suffixes of range parameters, as in holder.gte.
 inline constexpr std::array<std::string_view, 4> kRangeOperators = {"gt", "gte", "lt", "lte"};
-// The suffixes of the other filters, as in status.ne and agent.empty.
+// The suffixes of the other filters, as in status.ne, agent.empty and name.prefix.
 inline constexpr std::string_view kNotEqualOperator = "ne";
 inline constexpr std::string_view kEmptyOperator = "empty";
+inline constexpr std::string_view kPrefixOperator = "prefix";
 
 // Which rows a request asks for, and in which order.
 struct ListCriteria {
   // A field must have any of these values.
   struct Values {
     std::set<std::string> exact;
-    std::vector<std::string> terms;  // empty if the field is not indexed
+    std::vector<std::string> texts;  // as they were given
   };
   // A field must have a sort key in [begin, end).
   struct Span {
@@ -45,8 +46,9 @@ struct ListCriteria {
 
   const ListFields* list;
   std::map<const FieldDescriptor*, Values> values = {};
-  std::map<const FieldDescriptor*, Values> excluded = {};  // a field must have none of these values
-  std::map<const FieldDescriptor*, bool> emptiness = {};   // whether a field must be empty, or must not be
+  std::map<const FieldDescriptor*, Values> excluded = {};       // a field must have none of these values
+  std::map<const FieldDescriptor*, bool> emptiness = {};        // whether a field must be empty, or must not be
+  std::map<const FieldDescriptor*, std::string> prefixes = {};  // of FoldPhrase
   std::map<const FieldDescriptor*, Range> ranges = {};
   std::vector<SearchWord> words = {};   // the row must match each
   std::string symbols = {};             // of a search without words; a searched field must contain them

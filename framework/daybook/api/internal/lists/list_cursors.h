@@ -29,11 +29,14 @@ class ListCursors {
   absl::StatusOr<std::string> SealedAfter(std::string_view position) const;
 
  private:
+  absl::Status BadCursor(std::string_view reason, std::string_view why) const;
+
   Engine& engine_;
   const PageRequest& request_;
   const bool is_in_key_order_;
-  const std::string tag_;   // starts each plain cursor, and identifies the parameters; "" = any
-  const std::string list_;  // what a sealed cursor is valid for
+  const bool has_cursor_reasons_;  // instead of BAD_PARAMETER
+  const std::string tag_;          // starts each plain cursor, and identifies the parameters; "" = any
+  const std::string list_;         // what a sealed cursor is valid for
 };
 
 }  // namespace daybook::app::internal

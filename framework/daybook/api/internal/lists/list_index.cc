@@ -130,7 +130,9 @@ class ModelIndex {
  public:
   void Add(const ListFields& list) {
     for (const FieldDescriptor* const field : list.indexed) {
-      if (!field->is_repeated()) fields_.emplace(field->number(), field->has_presence());
+      if (field->is_repeated()) continue;
+      auto& types = fields_[{field->number(), field->has_presence()}];
+      if (list.has_other_types) types.emplace(list.type->GetTypeName(), list.type);
     }
     if (const std::string name = TypedDefinitionOf(list); !name.empty()) typed_lists_.emplace(name, list);
     NoteDeclared(list);
@@ -144,7 +146,11 @@ class ModelIndex {
 
   std::string Definition() const {
     std::string definition;
-    for (const WireField& field : fields_) absl::StrAppend(&definition, NameOf(field), ",");
+    for (const auto& [field, types] : fields_) {
+      definition += NameOf(field);
+      for (const auto& [name, type] : types) absl::StrAppend(&definition, " ", name);
+      definition += ",";
+    }
     for (const auto& [name, list] : typed_lists_) definition += name;
     for (const auto& [name, totals] : totals_) definition += name;
     return typed_lists_.empty() && totals_.empty() ? definition : definition + FoldingVersion();
@@ -160,7 +166,12 @@ class ModelIndex {
       }
       return entries;
     }
-    for (const WireField& field : fields_) entries.push_back({WireTermOf(field, wire)});
+    const auto is_rows_type = [&](const auto& type) {
+      return codec::internal::RowBytesAs(*type.second, bytes).has_value();
+    };
+    for (const auto& [field, types] : fields_) {
+      if (types.empty() || std::ranges::any_of(types, is_rows_type)) entries.push_back({WireTermOf(field, wire)});
+    }
     for (const auto& [name, list] : typed_lists_) {
       if (std::cmp_less(std::ranges::count(key, '/'), list.path_variables)) continue;  // no path leads to it
       if (!codec::internal::RowBytesAs(*list.type, bytes)) continue;
@@ -219,10 +230,10 @@ class ModelIndex {
     return values;
   }
 
-  std::set<int> declared_;  // the numbers of all fields that have entries
-  std::set<WireField> fields_;
-  std::map<std::string, ListFields> typed_lists_;  // by TypedDefinitionOf
-  std::map<std::string, TotalsFields> totals_;     // by definition
+  std::set<int> declared_;                                             // the numbers of all fields that have entries
+  std::map<WireField, std::map<std::string, const Message*>> fields_;  // with their types, if the model has several
+  std::map<std::string, ListFields> typed_lists_;                      // by TypedDefinitionOf
+  std::map<std::string, TotalsFields> totals_;                         // by definition
 };
 
 // Returns them by the first version of each read model.

@@ -39,6 +39,9 @@ constexpr std::size_t kCountedBytesMax = 64 << 20;
 constexpr std::size_t kRowsSortedFirstMax = 200;
 constexpr std::size_t kRowsSortedMax = 10'000;
 
+// A walk through one client's rows gives way to the index once this many more have missed than matched.
+constexpr std::size_t kDenseMissesMin = 4;
+
 bool NamesUnreadableClient(const RowKey& key, const Condition& condition) {
   return std::any_of(key.parts.begin(), key.parts.end(), [&](const auto& part) {
     return part.first == condition.owner_field() && !condition.caller().readable.Contains(part.second);
@@ -86,10 +89,20 @@ struct PageFiller {
   }
 
   absl::StatusOr<Page> From(Rows& rows) const {
+    DAYBOOK_ASSIGN_OR_RETURN(std::optional<Page> page, Fill(rows, Matches::kAny));
+    return *std::move(page);
+  }
+
+  enum class Matches : bool { kAny, kDense };
+
+  // With kDense, it returns nullopt as soon as most rows turn out to be unwanted.
+  absl::StatusOr<std::optional<Page>> Fill(Rows& rows, Matches matches) const {
+    // A cursor then promises another match, as it does where an index has found the rows.
+    const bool looks_ahead = matches == Matches::kDense || route.part->filters;
     SkipBudget budget;
     Page page;
     std::string last;
-    ListedRow row(*route.part, cache);
+    ListedRow row(*route.part, route.shown, cache);
     items.Clear();
     for (std::size_t read = 0, bytes = 0;;) {
       DAYBOOK_ASSIGN_OR_RETURN(const bool found, NextReadable(rows, budget, row));
@@ -97,13 +110,19 @@ struct PageFiller {
         DAYBOOK_ASSIGN_OR_RETURN(page.next_cursor, cursors.SealedAfter(rows.position()));
       }
       if (!found) return page;
-      if (page.size == request.limit || read == kRowsReadMax || bytes > kPageBytesMax) break;
+      if (read == kRowsReadMax || bytes > kPageBytesMax) break;
+      const bool is_wanted = IsWanted(rows.key(), row.message());
+      if (page.size == request.limit && (is_wanted || !looks_ahead)) break;
       last = rows.position();
       ++read;
       bytes += rows.value().size();
-      if (!IsWanted(rows.key(), row.message())) continue;
-      items.Add(row);
-      ++page.size;
+      if (is_wanted) {
+        row.NoteSent();
+        DAYBOOK_RETURN_IF_ERROR(items.Add(row));
+        ++page.size;
+      } else if (matches == Matches::kDense && read > 2 * page.size + kDenseMissesMin) {
+        return std::nullopt;
+      }
     }
     page.next_cursor = cursors.After(last);
     return page;
@@ -112,7 +131,7 @@ struct PageFiller {
   absl::StatusOr<Total> Count(Rows& rows) const {
     SkipBudget budget;
     Total total;
-    ListedRow row(*route.part, cache);
+    ListedRow row(*route.part, route.shown, cache);
     for (std::size_t uncounted = 0, bytes = 0; uncounted <= kUncountedRowsMax && bytes <= kCountedBytesMax;) {
       DAYBOOK_ASSIGN_OR_RETURN(const bool found, NextReadable(rows, budget, row));
       if (!found) return Total{total.rows, !budget.IsSpent()};
@@ -149,6 +168,17 @@ absl::StatusOr<Page> ReadSortedPage(const ListScans& scans, const PageFiller& fi
   DAYBOOK_ASSIGN_OR_RETURN(const ListScans::Cursor many, scans.SortInMemory(kRowsSortedMax));
   if (many != nullptr) return filler.From(*many);
   return walked;
+}
+
+// A row costs several times as much through an index as in a walk, so the index pays only if most rows do not match.
+absl::StatusOr<Page> ReadUnsortedPage(const ListScans& scans, const PageFiller& filler) {
+  const Condition& condition = filler.condition;
+  const auto is_owner = [&](const auto& part) { return part.first == condition.owner_field(); };
+  if (condition.unmet().empty() && std::ranges::any_of(filler.request.prefix.parts, is_owner) && scans.UsesIndex()) {
+    DAYBOOK_ASSIGN_OR_RETURN(std::optional<Page> page, filler.Fill(*scans.WalkTable(), PageFiller::Matches::kDense));
+    if (page) return *std::move(page);
+  }
+  return filler.From(*scans.Walk());
 }
 
 // `ways` returns the alternatives of ListScans::WaysToCount.
@@ -204,8 +234,16 @@ absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Call
   if (external != nullptr) return ReadExternalPage(*external, begin, filler);
   DAYBOOK_ASSIGN_OR_RETURN(const projection::ReadModel model, api.engine.models().Model(view.model));
   const ListScans scans(model, view, criteria, condition, request.prefix.text, std::move(begin));
-  DAYBOOK_ASSIGN_OR_RETURN(Page page, criteria.order ? ReadSortedPage(scans, filler) : filler.From(*scans.Walk()));
+  DAYBOOK_ASSIGN_OR_RETURN(Page page, criteria.order ? ReadSortedPage(scans, filler) : ReadUnsortedPage(scans, filler));
   return AddTotal(std::move(page), filler, [&] { return scans.WaysToCount(); });
+}
+
+absl::Status ApplyFilterRequest(const ViewRoute& route, const Caller& caller, const Message& request,
+                                PageRequest& page) {
+  const std::string client = ClientOf(request, route.required.owner_field);
+  if (!client.empty() && !caller.readable.Contains(client)) return Denied();
+  page.filters = route.part->filters->to_filters(request);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<projection::internal::Subject>> SubjectsOfPage(const ViewRoute& route, const Caller& caller,

@@ -26,7 +26,7 @@ class PageItems {
   virtual ~PageItems() = default;
 
   // `row` is valid only during the call.
-  virtual void Add(ListedRow& row) = 0;
+  virtual absl::Status Add(ListedRow& row) = 0;
   // Discards the rows so far, because the page starts again.
   virtual void Clear() = 0;
 };
@@ -43,6 +43,10 @@ struct Page {
 // Pipeline::CheckModel.
 absl::StatusOr<Page> ReadPage(const Api& api, const ViewRoute& route, const Caller& caller, const PageRequest& request,
                               PageItems& items, ExternalSnapshot external = nullptr);
+
+// Sets a page's filters from the request of a list with App::FilteredBy. Fails with CLIENT_NOT_ALLOWED.
+absl::Status ApplyFilterRequest(const ViewRoute& route, const Caller& caller, const Message& request,
+                                PageRequest& page);
 
 // Returns subjects of which one changes whenever the page may. Fails with BAD_PARAMETER or ROLE_REQUIRED.
 absl::StatusOr<std::vector<projection::internal::Subject>> SubjectsOfPage(const ViewRoute& route, const Caller& caller,

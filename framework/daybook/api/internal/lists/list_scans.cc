@@ -55,6 +55,17 @@ std::vector<std::string> OwnerTerms(const ListFields& list, const std::vector<st
   return terms;
 }
 
+// Precondition: the field can have each of these values.
+std::vector<std::string> ValueTerms(const ListFields& list, const FieldDescriptor& field,
+                                    const std::vector<std::string>& texts) {
+  std::vector<std::string> terms;
+  for (const std::string& text : texts) {
+    const std::unique_ptr<Message> example(list.type->New());
+    if (SetFromParameter(field, "", text, *example).ok()) terms.push_back(TermOf(field, *example));
+  }
+  return terms;
+}
+
 class SortedRows final : public projection::internal::PositionCursor {
  public:
   void Add(std::string position, std::string key, std::string value) {
@@ -137,7 +148,7 @@ std::vector<IndexCondition> ListScans::FilterConditions() const {
   }
   AddWordConditions(criteria_, conditions);
   for (const auto& [field, values] : criteria_.values) {
-    if (field != list_.owner && !values.terms.empty()) conditions.push_back({values.terms});
+    if (field != list_.owner && list_.IsIndexed(field)) conditions.push_back({ValueTerms(list_, *field, values.texts)});
   }
   return conditions;
 }
@@ -183,6 +194,15 @@ ListScans::Cursor ListScans::Walk() const {
   Selection selection = criteria_.order ? InSortOrder(*criteria_.order) : InKeyOrder();
   selection.begin = std::max(selection.begin, begin_);
   return ScanIndex(model_, selection);
+}
+
+bool ListScans::UsesIndex() const {
+  const auto is_indexed = [&](const auto& filter) { return list_.IsIndexed(filter.first); };
+  return !criteria_.words.empty() || std::ranges::any_of(criteria_.values, is_indexed) || Owners();
+}
+
+ListScans::Cursor ListScans::WalkTable() const {
+  return ScanIndex(model_, Selection{{}, std::max<std::string>({prefix_, "\1", begin_}), store::PrefixEnd(prefix_)});
 }
 
 absl::StatusOr<ListScans::Cursor> ListScans::SortInMemory(std::size_t rows_max) const {

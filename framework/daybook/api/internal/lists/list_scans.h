@@ -41,6 +41,12 @@ class ListScans {
   // Walks the table or an index that has the requested order. A sort index does not know the other filters.
   Cursor Walk() const;
 
+  // Returns whether Walk reads an index. Precondition: the criteria have no order.
+  bool UsesIndex() const;
+
+  // Walks the table, whatever the criteria are.
+  Cursor WalkTable() const;
+
   // Finds the rows through the other filters, and sorts them in memory. Returns null if they are more than `rows_max`
   // or too large, or if no such filter is indexed. Precondition: the criteria have an order.
   absl::StatusOr<Cursor> SortInMemory(std::size_t rows_max) const;

@@ -3,12 +3,9 @@
 #include <functional>
 #include <utility>
 
-#include "daybook/api/internal/stored_rows.h"
-#include "daybook/app/message_json.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/budget.h"
-#include "daybook/base/strings.h"
-#include "daybook/codec/internal/row_writer.h"
+#include "daybook/base/status.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -60,9 +57,6 @@ void ParsedRowCache::Insert(std::uint64_t hash, std::shared_ptr<const ParsedRow>
   slot.row = std::move(row);
 }
 
-ListedRow::ListedRow(const ViewPart& view, ParsedRowCache& cache)
-    : view_(view), shown_field_(view.ShownField()), cache_(cache) {}
-
 absl::Status ListedRow::Load(std::string_view stored) {
   stored_ = stored;
   cached_ = nullptr;
@@ -72,11 +66,8 @@ absl::Status ListedRow::Load(std::string_view stored) {
   }
   if (cached_ != nullptr) return absl::OkStatus();
   if (scratch_ == nullptr) scratch_.reset(view_.type->New());
-  return ParseRowInto(view_, stored, *scratch_);
-}
-
-const Message& ListedRow::Shown(const Message& row) const {
-  return shown_field_ == nullptr ? row : row.GetReflection()->GetMessage(row, shown_field_);
+  DAYBOOK_ASSIGN_OR_RETURN(shown_, part_.Split(stored, *scratch_));
+  return absl::OkStatus();
 }
 
 void ListedRow::NoteSent() {
@@ -85,26 +76,17 @@ void ListedRow::NoteSent() {
   std::unique_ptr<Message> message(scratch_->New());
   message->CopyFrom(*scratch_);
   auto row = std::make_shared<ParsedRow>(&view_, std::string(stored_), std::move(message), "", "");
-  app::AppendJson(Shown(*row->message), row->json);
+  if (!shown_.empty()) row->shown = std::string_view(row->stored).substr(shown_.data() - stored_.data(), shown_.size());
+  if (!part_.AppendJson(shown_, row->json).ok()) return;
   row->json.shrink_to_fit();
-  if (shown_field_ != nullptr) row->part_wire = Shown(*row->message).SerializeAsString();
   cached_ = row;
   cache_.Insert(hash_, std::move(row));
 }
 
-void ListedRow::AppendJson(std::string& out) {
-  NoteSent();
-  if (cached_ == nullptr) return app::AppendJson(Shown(*scratch_), out);
+absl::Status ListedRow::AppendJson(std::string& out) {
+  if (cached_ == nullptr) return part_.AppendJson(shown_, out);
   out += cached_->json;
-}
-
-void ListedRow::AppendWire(std::string& out) {
-  NoteSent();
-  if (shown_field_ == nullptr) {
-    return AppendLengthPrefixed(out, codec::internal::RowBytesAs(*view_.type, stored_).value_or(""));
-  }
-  if (cached_ == nullptr) return AppendLengthPrefixed(out, Shown(*scratch_).SerializeAsString());
-  AppendLengthPrefixed(out, cached_->part_wire);
+  return absl::OkStatus();
 }
 
 }  // namespace daybook::app::internal

@@ -15,6 +15,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/api/internal/shown_part.h"
 #include "daybook/app/internal/service_parts.h"
 
 namespace daybook::app::internal {
@@ -23,9 +24,9 @@ namespace daybook::app::internal {
 struct ParsedRow {
   const ViewPart* view = nullptr;
   std::string stored;
-  std::unique_ptr<const Message> message;
-  std::string json;       // of what the list shows
-  std::string part_wire;  // of the part that the list shows, if it shows one
+  std::unique_ptr<const Message> message;  // as ShownPart::Split leaves it
+  std::string_view shown;                  // the bytes that the list shows, inside `stored`
+  std::string json;                        // of those bytes
 };
 
 // Keeps the rows that lists send repeatedly, so that each is parsed and printed once. A row is found by its stored
@@ -65,28 +66,31 @@ class ParsedRowCache {
   std::array<Shard, kShards> shards_;
 };
 
-// The current row of a scan through a list. Thread safety: one thread. The view and the cache outlive it.
+// The current row of a scan through a list. Thread safety: one thread. The arguments outlive it.
 class ListedRow {
  public:
-  ListedRow(const ViewPart& view, ParsedRowCache& cache);
+  ListedRow(const ViewPart& view, const ShownPart& part, ParsedRowCache& cache)
+      : view_(view), part_(part), cache_(cache) {}
 
   // Moves to a stored row of the view's type, which must stay valid until the next call. Fails with UnreadableRow.
   absl::Status Load(std::string_view stored);
   const Message& message() const { return cached_ != nullptr ? *cached_->message : *scratch_; }
 
-  // These append what the list shows of the row. The wire form is preceded by its length.
-  void AppendJson(std::string& out);
-  void AppendWire(std::string& out);
+  // Returns the bytes of what the list shows of the row.
+  std::string_view shown() const { return cached_ != nullptr ? cached_->shown : shown_; }
 
- private:
-  const Message& Shown(const Message& row) const;
+  // Fails with UnreadableRow.
+  absl::Status AppendJson(std::string& out);
+
   // Moves the row into the cache if it is sent repeatedly.
   void NoteSent();
 
+ private:
   const ViewPart& view_;
-  const google::protobuf::FieldDescriptor* const shown_field_;
+  const ShownPart& part_;
   ParsedRowCache& cache_;
   std::string_view stored_;
+  std::string_view shown_;
   std::uint64_t hash_ = 0;
   std::shared_ptr<const ParsedRow> cached_;
   std::unique_ptr<Message> scratch_;  // is reused, which saves allocating each row's fields

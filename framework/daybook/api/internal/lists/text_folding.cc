@@ -93,6 +93,23 @@ std::string FoldText(std::string_view text) {
   return folded;
 }
 
+std::string FoldPhrase(std::string_view text) {
+  std::string folded;
+  while (!text.empty()) {
+    const CodePoint point = ConsumeCodePoint(text);
+    if (IsApostrophe(point) || point == U'´') {
+      folded.push_back('\'');
+    } else if (point >= 0x80) {
+      AppendFoldedPoint(point, folded);
+    } else {
+      const auto byte = static_cast<unsigned char>(point);
+      folded.push_back(absl::ascii_isspace(byte) ? ' ' : absl::ascii_tolower(byte));
+    }
+  }
+  absl::RemoveExtraAsciiWhitespace(&folded);
+  return folded;
+}
+
 CharacterKind ConsumeCharacter(std::string_view& text) {
   if (absl::ascii_isalnum(static_cast<unsigned char>(text.front()))) {
     text.remove_prefix(1);

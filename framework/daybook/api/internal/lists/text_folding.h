@@ -10,6 +10,9 @@ namespace daybook::app::internal {
 // Returns "emile strasse" for "Émile Straße". Invalid UTF-8 becomes U+FFFD.
 std::string FoldText(std::string_view text);
 
+// Like FoldText, but all apostrophes become ', and white space becomes single spaces between the words.
+std::string FoldPhrase(std::string_view text);
+
 enum class CharacterKind {
   kLetter,    // or a digit
   kUnspaced,  // a letter of a script that has no spaces between its words, such as Chinese

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "daybook/api/internal/own_requests.h"
+#include "daybook/app/internal/json/api_fields.h"
 #include "daybook/app/internal/json/json_plan.h"
 #include "daybook/codec/internal/field_rules.h"
 #include "daybook/codec/internal/update_mask.h"
@@ -99,8 +101,8 @@ json::object Schemas::Of(const pb::FieldDescriptor& field, Use use) {
     if (rule.required()) schema[field.is_map() ? "minProperties" : "minItems"] = 1;
     if (rule.has_max_items()) schema[field.is_map() ? "maxProperties" : "maxItems"] = rule.max_items();
   }
-  const bool is_nullable =
-      (field.has_presence() || use == Use::kPatch) && !(is_request && codec::internal::NeedsValue(field));
+  const bool is_nullable = (field.has_presence() || IsNullIfEmpty(field) || use == Use::kPatch) &&
+                           !ApiOf(field).not_null() && !(is_request && codec::internal::NeedsValue(field));
   if (!is_nullable) return schema;
   return {{"anyOf", json::array{std::move(schema), json::object{{"type", "null"}}}}};
 }
@@ -125,8 +127,8 @@ json::object Schemas::OfValue(const pb::FieldDescriptor& field, Use use) {
       return {{"type", "string"}};
     case pb::FieldDescriptor::CPPTYPE_ENUM: {
       json::array values;
-      for (int i = 0; i < field.enum_type()->value_count(); ++i) {
-        values.emplace_back(field.enum_type()->value(i)->name());
+      for (int i = HasPlainJson(field) ? 1 : 0; i < field.enum_type()->value_count(); ++i) {
+        values.emplace_back(JsonNameOf(field, *field.enum_type()->value(i)));
       }
       return {{"type", "string"}, {"enum", std::move(values)}};
     }
@@ -144,11 +146,12 @@ json::object Schemas::Of(const pb::Descriptor& type, Use use, const Fields& supp
   for (int i = 0; i < type.field_count(); ++i) {
     const pb::FieldDescriptor& field = *type.field(i);
     const bool is_supplied = std::ranges::contains(supplied, &field);
+    const WriteKind kind = use == Use::kPatch ? WriteKind::kUpdate : WriteKind::kCreate;
+    if (use == Use::kResponse ? ApiOf(field).grpc_only() : !IsWritable(field, kind)) continue;
     if (use == Use::kPatch && is_supplied) continue;
-    properties[field.name()] = Of(field, use);
-    if (use == Use::kResponse || (use == Use::kRequest && !is_supplied && codec::internal::NeedsValue(field))) {
-      required.emplace_back(field.name());
-    }
+    properties[RestNameOf(field)] = Of(field, use);
+    const bool is_needed = use == Use::kRequest && !is_supplied && codec::internal::NeedsValue(field);
+    if (use == Use::kResponse ? !ApiOf(field).omit_empty() : is_needed) required.emplace_back(RestNameOf(field));
   }
   json::object schema = {{"type", "object"}, {"properties", std::move(properties)}};
   if (!required.empty()) schema["required"] = std::move(required);

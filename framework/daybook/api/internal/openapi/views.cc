@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "daybook/api/internal/lists/list_criteria.h"
 #include "daybook/api/internal/openapi/parts.h"
+#include "daybook/app/internal/json/api_fields.h"
 
 namespace daybook::app::internal::openapi {
 namespace {
@@ -29,6 +30,10 @@ void AddFilterParameters(const ListFields& list, const pb::FieldDescriptor& fiel
     add(kNotEqualOperator, "Only rows with none of these values.", RepeatableSchema(field, schemas));
   }
   add(kEmptyOperator, "Only rows in which it is empty, or is not.", {{"type", "boolean"}});
+  if (field.type() == pb::FieldDescriptor::TYPE_STRING) {
+    add(kPrefixOperator, "Only rows with a value that starts with this, ignoring case and accents.",
+        {{"type", "string"}});
+  }
   if (!TakesRange(field)) return;
   for (const std::string_view comparison : kRangeOperators) {
     add(comparison,
@@ -39,8 +44,23 @@ void AddFilterParameters(const ListFields& list, const pb::FieldDescriptor& fiel
   }
 }
 
-json::array ListParameters(const ListFields& list, Schemas& schemas) {
+// Adds the fields of a request that are not in its path.
+void AddRequestParameters(const pb::Descriptor& type, const PathTemplate& path, Schemas& schemas, json::array& out) {
+  for (int i = 0; i < type.field_count(); ++i) {
+    const pb::FieldDescriptor& field = *type.field(i);
+    if (std::ranges::count(path.variables(), field.name()) > 0 || ApiOf(field).grpc_only()) continue;
+    out.push_back(Parameter(RestNameOf(field), "query", false, "",
+                            field.is_repeated() ? schemas.Of(field) : schemas.OfValue(field)));
+  }
+}
+
+json::array ListParameters(const ViewRoute& route, Schemas& schemas) {
   json::array parameters;
+  if (route.part->filters) {
+    AddRequestParameters(*route.part->filters->request->GetDescriptor(), route.path, schemas, parameters);
+    return parameters;
+  }
+  const ListFields& list = route.fields;
   const pb::Descriptor& type = *list.type->GetDescriptor();
   for (int i = 0; i < type.field_count(); ++i) AddFilterParameters(list, *type.field(i), schemas, parameters);
   if (const std::vector<std::string> values = list.SortValues(); !values.empty()) {
@@ -87,12 +107,12 @@ json::object DescribeTotals(const ViewRoute& route, const TotalsFields& totals, 
 json::object DescribeUnconditionalView(const ViewRoute& route, Schemas& schemas) {
   if (route.totals) return DescribeTotals(route, *route.totals, schemas);
   if (route.part->kind == ViewPart::Kind::kList) {
-    return DescribePages(route.part->path, "Maximum number of rows per page.", ListParameters(route.fields, schemas),
-                         schemas.RefTo(route.ShownType()), {kETagHeader, kMissingHeader}, route.part->total_max);
+    return DescribePages(route.part->path, "Maximum number of rows per page.", ListParameters(route, schemas),
+                         schemas.RefTo(route.shown.type()), {kETagHeader, kMissingHeader}, route.part->total_max);
   }
   json::object responses;
   responses["200"] =
-      WithHeaders(Response("The current row.", schemas.RefTo(route.ShownType())), {kETagHeader, kMissingHeader});
+      WithHeaders(Response("The current row.", schemas.RefTo(route.shown.type())), {kETagHeader, kMissingHeader});
   return DescribeRead(route.part->path, ReadParameters(route.path), std::move(responses));
 }
 
@@ -104,20 +124,18 @@ json::object DescribeView(const ViewRoute& route, Schemas& schemas) {
       Parameter("If-None-Match", "header", false,
                 "The ETag that the caller has. The response is 304 if it still matches. With Prefer: wait=SECONDS, the "
                 "request first waits up to 60 seconds for a change."));
+  if (route.part->html) {
+    operation.at("responses").at("200").at("content").as_object()["text/html"] =
+        json::object{{"schema", json::object{{"type", "string"}}}};
+  }
   operation["responses"].as_object()["304"] = WithHeaders(
       json::object{{"description", "Not modified: the ETag in If-None-Match is still current."}}, {kETagHeader});
   return operation;
 }
 
 json::object DescribeQuery(const QueryRoute& route, Schemas& schemas) {
-  const pb::Descriptor& type = *route.part->request->GetDescriptor();
   json::array parameters = ReadParameters(route.path);
-  for (int i = 0; i < type.field_count(); ++i) {
-    const pb::FieldDescriptor& field = *type.field(i);
-    if (std::ranges::count(route.path.variables(), field.name()) > 0) continue;
-    parameters.push_back(
-        Parameter(field.name(), "query", false, "", field.is_repeated() ? schemas.Of(field) : schemas.OfValue(field)));
-  }
+  AddRequestParameters(*route.part->request->GetDescriptor(), route.path, schemas, parameters);
   json::object responses;
   responses["200"] =
       WithHeaders(Response("The result.", schemas.RefTo(*route.part->response->GetDescriptor())), {kMissingHeader});

@@ -8,7 +8,8 @@
 
 #include "daybook/api/internal/batch.h"
 #include "daybook/api/internal/openapi/parts.h"
-#include "daybook/api/internal/writes.h"
+#include "daybook/api/internal/own_requests.h"
+#include "daybook/app/internal/json/api_fields.h"
 #include "daybook/codec/internal/field_rules.h"
 
 namespace daybook::app::internal::openapi {
@@ -35,24 +36,33 @@ std::string PatternOf(const std::string& path) {
 }
 
 json::object BodySchemaOf(const CommandRoute& route, Schemas& schemas) {
-  const Schemas::Use use = PatchMaskOf(*route.part) != nullptr ? Schemas::Use::kPatch : Schemas::Use::kRequest;
-  return schemas.RefToBody(*route.part->type->GetDescriptor(), use, route.path_fields);
+  const Schemas::Use use = BodyMaskOf(*route.part) != nullptr ? Schemas::Use::kPatch : Schemas::Use::kRequest;
+  return schemas.RefToBody(BodyTypeOf(*route.part), use, route.path_fields);
+}
+
+// Returns whether the body has a field that is not in the path, and meets the condition.
+bool HasBodyField(const CommandRoute& route, bool (*condition)(const pb::FieldDescriptor&)) {
+  const pb::Descriptor& type = BodyTypeOf(*route.part);
+  for (int i = 0; i < type.field_count(); ++i) {
+    if (condition(*type.field(i)) && !std::ranges::contains(route.path_fields, type.field(i))) return true;
+  }
+  return false;
+}
+
+bool TakesBody(const CommandRoute& route) {
+  if (!route.part->request) return BodyTypeOf(*route.part).field_count() > 0;
+  return HasBodyField(route, [](const pb::FieldDescriptor& field) { return !ApiOf(field).grpc_only(); });
 }
 
 bool NeedsBody(const CommandRoute& route) {
-  if (PatchMaskOf(*route.part) != nullptr) return false;
-  const pb::Descriptor& type = *route.part->type->GetDescriptor();
-  for (int i = 0; i < type.field_count(); ++i) {
-    const pb::FieldDescriptor* const field = type.field(i);
-    if (codec::internal::NeedsValue(*field) && !std::ranges::contains(route.path_fields, field)) return true;
-  }
-  return false;
+  if (BodyFieldOf(*route.part) != nullptr) return true;
+  return BodyMaskOf(*route.part) == nullptr && HasBodyField(route, codec::internal::NeedsValue);
 }
 
 json::object DescribeBody(const CommandRoute& route, Schemas& schemas) {
   const json::object schema = BodySchemaOf(route, schemas);
   json::object content = Content(schema);
-  if (PatchMaskOf(*route.part) != nullptr) content["application/merge-patch+json"] = json::object{{"schema", schema}};
+  if (BodyMaskOf(*route.part) != nullptr) content["application/merge-patch+json"] = json::object{{"schema", schema}};
   json::object body = {{"content", std::move(content)}};
   if (NeedsBody(route)) body["required"] = true;
   return body;
@@ -60,14 +70,13 @@ json::object DescribeBody(const CommandRoute& route, Schemas& schemas) {
 
 json::object DescribeBatchedRequest(const CommandRoute& route, Schemas& schemas) {
   const std::string_view method = http::MethodName(route.part->method);
-  const pb::Descriptor& type = *route.part->type->GetDescriptor();
   json::object properties = {
       {"method", json::object{{"const", json::string(method.data(), method.size())}}},
       {"path", json::object{{"type", "string"}, {"pattern", PatternOf(route.part->path)}}},
       {"headers", json::object{{"type", "object"},
                                {"description", "Idempotency-Key, If-Match, If-None-Match and Prefer of this request."},
                                {"additionalProperties", json::object{{"type", "string"}}}}}};
-  if (type.field_count() > 0) properties["body"] = BodySchemaOf(route, schemas);
+  if (TakesBody(route)) properties["body"] = BodySchemaOf(route, schemas);
   json::array required = {"method", "path"};
   if (NeedsBody(route)) required.emplace_back("body");
   return {{"type", "object"}, {"required", std::move(required)}, {"properties", std::move(properties)}};
@@ -88,8 +97,8 @@ json::object DescribeCommand(const CommandRoute& route, Schemas& schemas) {
   parameters.push_back(PreferParameter());
   json::object responses;
   const json::value shown =
-      route.shows != nullptr ? schemas.RefTo(route.shows->ShownType()) : Ref("schemas", "Operation");
-  if (method == http::Method::kDelete) {
+      route.shows != nullptr ? schemas.RefTo(route.shows->shown.type()) : Ref("schemas", "Operation");
+  if (route.HasNoContent()) {
     responses["204"] = WithHeaders(json::object{{"description", "Done, and shown by the read models."}},
                                    {kTokenHeader, kAppliedHeader});
   } else {
@@ -103,9 +112,8 @@ json::object DescribeCommand(const CommandRoute& route, Schemas& schemas) {
                            Ref("schemas", "Operation")),
                   {kOperationHeader, kTokenHeader, kAppliedHeader});
   responses["default"] = Problems();
-  const pb::Descriptor& type = *route.part->type->GetDescriptor();
   json::object out = {{"operationId", OperationIdOf(method, route.part->path)}, {"parameters", std::move(parameters)}};
-  if (type.field_count() > 0) out["requestBody"] = DescribeBody(route, schemas);
+  if (TakesBody(route)) out["requestBody"] = DescribeBody(route, schemas);
   out["responses"] = std::move(responses);
   return out;
 }

@@ -91,7 +91,7 @@ absl::Status CheckAccess(const ServiceParts& parts, const EdgeSettings& edges) {
   std::string missing;
   if (!parts.owner_field.empty() && !has_clients) missing = "--read_clients_header and --write_clients_header";
   if (DeclaresRoles(parts) && !has_roles) absl::StrAppend(&missing, missing.empty() ? "" : " and ", "--roles_header");
-  if (missing.empty()) return absl::OkStatus();
+  if (missing.empty() || parts.has_default_rights) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("this service declares access rules, but does not know where callers' rights come from. Set ",
                    missing, parts.authentication ? ", or turn authentication on, as with --oidc_issuer" : ""));

@@ -44,7 +44,9 @@ std::string WhoMayUse(const Requirements& required, const Message& data, const A
 
 std::string WhoMaySend(const Requirements& required, const Message& command, const Message& state,
                        const AdmissionOptions& admission) {
-  if (required.empty() && required.owner_field.empty()) return "the right to write all clients";
+  if (required.needs_all_clients || (required.empty() && required.owner_field.empty())) {
+    return WhoMay(required, nullptr, {"the right to write all clients"});
+  }
   if (OwnerFieldOf(*state.GetDescriptor(), required.owner_field) == nullptr &&
       OwnerFieldOf(*command.GetDescriptor(), required.owner_field) != nullptr) {
     return WhoMay(required, nullptr, {"any client that names itself in " + required.owner_field});
@@ -74,6 +76,11 @@ void AddAggregateRoutes(const ServiceParts& parts, const AggregatePart& aggregat
 void AddQueryRoute(const ServiceParts& parts, const QueryPart& query, const AdmissionOptions& admission,
                    AccessTable& table) {
   const QueryRules found = QueryRules::Of(parts, query);
+  if (query.is_below_view) {
+    table.emplace_back("GET " + query.path,
+                       WhoMay(found.request, nullptr, {"a caller of GET " + parts.ViewAbove(query)->path}));
+    return;
+  }
   std::vector<std::string> owner;
   if (!query.is_shared && (admission.knows_clients() || found.request.is_owner_declared)) {
     owner.push_back("the client in each row's " + found.request.owner_field);

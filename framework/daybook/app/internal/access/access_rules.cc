@@ -68,7 +68,9 @@ absl::StatusOr<Condition> AccessRules::BindCommand(const Caller& caller, std::st
   if (!caller.roles.IsAll() && required.empty() && !required.is_unprotected && Of(category).writes_need_rule) {
     return RuleMissing(absl::StrCat("send ", command.GetTypeName()), "send the command as the service");
   }
-  return Condition::Bind(required, caller);
+  absl::StatusOr<Condition> condition = Condition::Bind(required, caller);
+  if (condition.ok() && required.needs_all_clients && !caller.writable.IsAll()) return Denied();
+  return condition;
 }
 
 absl::StatusOr<StateGuard> AccessRules::GuardOf(const Caller& caller, std::string_view category, std::string_view key,

@@ -237,7 +237,7 @@ absl::StatusOr<Caller> Admission::Identify(const std::vector<std::string_view>& 
   if (!options_.read_clients_header.empty()) {
     DAYBOOK_ASSIGN_OR_RETURN(caller.readable, ReadList(kListedClients, options_.read_clients_header, values));
     DAYBOOK_ASSIGN_OR_RETURN(caller.writable, ReadList(kListedClients, options_.write_clients_header, values));
-    caller.roles = RoleSet();
+    if (!options_.gives_roles_to_writers || !caller.writable.IsAll()) caller.roles = RoleSet();
   }
   if (!options_.roles_header.empty()) {
     DAYBOOK_ASSIGN_OR_RETURN(caller.roles, ReadList(kListedRoles, options_.roles_header, values));

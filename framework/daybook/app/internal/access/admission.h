@@ -69,6 +69,7 @@ struct AdmissionOptions {
   // The header with the caller's roles, in the syntax of the lists of clients. If it is empty, callers have every role
   // where clients are not restricted, and no role otherwise.
   std::string roles_header = {};
+  bool gives_roles_to_writers = false;                // without that header, writers of all clients have every role
   std::optional<Authentication> authentication = {};  // replaces all of the headers above
 
   bool knows_clients() const { return authentication || !read_clients_header.empty(); }

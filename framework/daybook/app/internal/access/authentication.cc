@@ -38,6 +38,7 @@ std::shared_ptr<Admission> IdentifyingAdmission(AdmissionOptions options, Host& 
 
 void EnableAuthentication(const ServiceParts& parts, AdmissionOptions& options) {
   const std::optional<Authentication>& declared = parts.authentication;
+  options.gives_roles_to_writers = parts.has_default_rights;
   if (declared && (!declared->is_enabled || declared->is_enabled())) options.authentication = declared;
 }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
+#include "daybook/codec/internal/update_mask.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -57,9 +58,25 @@ StateGuard CallerGuardOf(const CallerRules& unmet, const std::string& caller, st
   };
 }
 
+absl::Status OwnerCleared() {
+  return WithReason(absl::PermissionDeniedError("The update would leave the resource without a client. Send the "
+                                                "client's id, or omit that field from the update."),
+                    "CLIENT_NOT_ALLOWED");
+}
+
+// Returns whether the command's update mask asks to empty this field.
+bool ClearsField(const Message& command, const std::string& name) {
+  const FieldDescriptor* const mask = codec::internal::UpdateMaskOf(*command.GetDescriptor());
+  if (mask == nullptr || OwnerFieldOf(*command.GetDescriptor(), name) == nullptr) return false;
+  const std::vector<std::string> paths = codec::internal::MaskedPaths(command, *mask);
+  return ClientOf(command, name).empty() && (std::ranges::contains(paths, name) || std::ranges::contains(paths, "*"));
+}
+
 // Requires the clients of both the state and the command.
 StateGuard OwnerGuardOf(const Requirements& required, const ClientSet& writable, const Message& command) {
   if (required.owner_field.empty() || writable.IsAll()) return nullptr;
+  // The next client to name itself would get the aggregate, with its history.
+  if (ClearsField(command, required.owner_field)) return [](const Message&) { return OwnerCleared(); };
   return [writable, field = required.owner_field, named = ClientOf(command, required.owner_field),
           is_declared = required.is_owner_declared](const Message& state) {
     const std::string owner = ClientOf(state, field);

@@ -29,6 +29,7 @@ struct Requirements {
   std::vector<std::string> roles = {};
   CallerRules rules = {};
   bool is_unprotected = false;
+  bool needs_all_clients = false;  // for writing
 
   // Returns whether only the owner rule applies.
   bool empty() const { return roles.empty() && rules.empty(); }

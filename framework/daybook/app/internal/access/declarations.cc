@@ -84,6 +84,20 @@ App& App::Needs(std::string_view role) {
   return *this;
 }
 
+App& App::NeedsAllClients() {
+  if (parts_.last_route == app::internal::ServiceParts::Route::kCommand) {
+    parts_.commands.back().needs_all_clients = true;
+  } else {
+    parts_.mistake.Update(absl::InvalidArgumentError("App::NeedsAllClients must follow a Command"));
+  }
+  return *this;
+}
+
+App& App::WithDefaultRights() {
+  parts_.has_default_rights = true;
+  return *this;
+}
+
 App& App::Allow(const rules::CallerRule& rule) {
   const auto add = [&](auto& route) {
     const absl::Status checked =

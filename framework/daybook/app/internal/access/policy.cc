@@ -79,6 +79,7 @@ Requirements RequirementsOf(const ServiceParts& parts, std::string_view category
   for (const CommandPart& route : parts.commands) {
     if (route.category == category && route.type->GetDescriptor() == command.GetDescriptor()) {
       AddRequirements(route, required);
+      required.needs_all_clients |= route.needs_all_clients;
     }
   }
   if (!required.is_unprotected) AddRules(RulesOfAggregate(parts, category), required);

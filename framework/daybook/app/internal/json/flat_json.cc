@@ -199,7 +199,8 @@ const google::protobuf::FieldDescriptor* FindJsonField(const google::protobuf::D
   if (name.starts_with('[') && name.ends_with(']')) {
     return type.file()->pool()->FindExtensionByPrintableName(&type, copy.substr(1, copy.size() - 2));
   }
-  return type.FindFieldByCamelcaseName(copy);
+  const auto* const camel = type.FindFieldByCamelcaseName(copy);
+  return camel != nullptr ? camel : FindRestField(type, name);
 }
 
 bool TryReadFlatJson(std::string_view text, google::protobuf::Message& message) {

@@ -11,8 +11,8 @@
 // Thread safety: any thread.
 namespace daybook::app::internal {
 
-// Returns the field with this proto name, json_name or camel-case name, in that order, or null. An extension is named
-// [package.name].
+// Returns the field with this proto name, json_name, camel-case name or rest_name, in that order, or null. An extension
+// is named [package.name].
 const google::protobuf::FieldDescriptor* FindJsonField(const google::protobuf::Descriptor& type, std::string_view name);
 
 // Reads an object whose members are all booleans, integers, or strings without escapes, for singular fields of those

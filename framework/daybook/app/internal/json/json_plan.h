@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/app/internal/json/api_fields.h"
 
 // A plan holds what the JSON printer would otherwise look up in a descriptor for every message.
 //
@@ -31,14 +32,22 @@ struct JsonFieldPlan {
         cpp_type(field.cpp_type()),
         is_bytes(field.type() == google::protobuf::FieldDescriptor::TYPE_BYTES),
         is_repeated(field.is_repeated()),
-        has_presence(field.has_presence()) {}
+        has_presence(field.has_presence()),
+        is_plain(HasPlainJson(field)),
+        is_null_if_empty(is_plain && IsNullIfEmpty(field)) {}
 
   const google::protobuf::FieldDescriptor* descriptor;
   google::protobuf::FieldDescriptor::CppType cpp_type;
   bool is_bytes;
   bool is_repeated;
   bool has_presence;
+  bool is_plain;
+  bool is_null_if_empty;
+
+  // Only the fields of a JsonPlan have these.
+  bool is_omitted_if_empty = false;
   std::string label;                       // what precedes the value in an object, such as ,"name":
+  std::vector<std::string> value_names;    // of an enum, quoted, by the values' indexes
   const JsonPlan* message_plan = nullptr;  // only for a message field in a shared plan
 };
 
@@ -49,7 +58,7 @@ struct JsonPlan {
         is_timestamp(&type == google::protobuf::Timestamp::descriptor()) {
     fields.reserve(type.field_count());
     for (int i = 0; i < type.field_count(); ++i) {
-      fields.emplace_back(*type.field(i)).label = absl::StrCat(i == 0 ? "\"" : ",\"", type.field(i)->name(), "\":");
+      if (!ApiOf(*type.field(i)).grpc_only()) AddField(*type.field(i));
     }
   }
 
@@ -57,6 +66,16 @@ struct JsonPlan {
   bool is_well_known;
   bool is_timestamp;
   std::vector<JsonFieldPlan> fields;
+
+ private:
+  void AddField(const google::protobuf::FieldDescriptor& field) {
+    JsonFieldPlan& plan = fields.emplace_back(field);
+    plan.is_omitted_if_empty = ApiOf(field).omit_empty();
+    plan.label = absl::StrCat(",\"", RestNameOf(field), "\":");
+    for (int i = 0; field.enum_type() != nullptr && i < field.enum_type()->value_count(); ++i) {
+      plan.value_names.push_back(absl::StrCat("\"", JsonNameOf(field, *field.enum_type()->value(i)), "\""));
+    }
+  }
 };
 
 // The plans of the generated types. Other descriptors can be freed, and their addresses reused.

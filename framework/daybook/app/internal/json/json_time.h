@@ -19,8 +19,13 @@ struct JsonTime {
   std::int32_t nanos = 0;
 };
 
-// Writes a JSON string with 0, 3, 6 or 9 fractional digits. Writes nothing and returns false for an unusual value.
-inline bool TryPutTime(JsonTime time, JsonBuffer& out) {
+enum class TimeDigits : bool {
+  kShortest,  // 0, 3, 6 or 9
+  kMicroseconds,
+};
+
+// Writes a JSON string. Writes nothing and returns false for an unusual value.
+inline bool TryPutTime(JsonTime time, JsonBuffer& out, TimeDigits fraction = TimeDigits::kShortest) {
   constexpr std::int64_t kSecondsMax = 253'402'300'799;
   if (time.seconds < 0 || time.seconds > kSecondsMax || time.nanos < 0 || time.nanos > 999'999'999) return false;
   const std::chrono::year_month_day date{std::chrono::sys_days(std::chrono::days(time.seconds / 86'400))};
@@ -38,7 +43,9 @@ inline bool TryPutTime(JsonTime time, JsonBuffer& out) {
   put('T', second_of_day / 3600, 2);
   put(':', second_of_day / 60 % 60, 2);
   put(':', second_of_day % 60, 2);
-  if (time.nanos != 0) {
+  if (fraction == TimeDigits::kMicroseconds) {
+    put('.', time.nanos / 1000, 6);
+  } else if (time.nanos != 0) {
     put('.', time.nanos, 9);
     if (time.nanos % 1000 == 0) size -= time.nanos % 1'000'000 == 0 ? 6 : 3;
   }

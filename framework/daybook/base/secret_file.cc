@@ -1,4 +1,4 @@
-#include "daybook/base/internal/secret_file.h"
+#include "daybook/base/secret_file.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -1,4 +1,4 @@
-#include "daybook/base/internal/url.h"
+#include "daybook/base/url.h"
 
 #include <arpa/inet.h>
 

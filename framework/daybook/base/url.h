@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_BASE_INTERNAL_URL_H_
-#define DAYBOOK_BASE_INTERNAL_URL_H_
+#ifndef DAYBOOK_BASE_URL_H_
+#define DAYBOOK_BASE_URL_H_
 
 #include <cstdint>
 #include <string>
@@ -33,4 +33,4 @@ absl::StatusOr<HttpUrl> ParseHttpUrl(std::string_view text);
 
 }  // namespace daybook
 
-#endif  // DAYBOOK_BASE_INTERNAL_URL_H_
+#endif  // DAYBOOK_BASE_URL_H_

@@ -1,5 +1,5 @@
-#ifndef DAYBOOK_BASE_INTERNAL_SECRET_FILE_H_
-#define DAYBOOK_BASE_INTERNAL_SECRET_FILE_H_
+#ifndef DAYBOOK_BASE_SECRET_FILE_H_
+#define DAYBOOK_BASE_SECRET_FILE_H_
 
 #include <map>
 #include <string>
@@ -60,4 +60,4 @@ class RenewedSecret {
 
 }  // namespace daybook
 
-#endif  // DAYBOOK_BASE_INTERNAL_SECRET_FILE_H_
+#endif  // DAYBOOK_BASE_SECRET_FILE_H_

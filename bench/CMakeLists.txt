@@ -75,7 +75,7 @@ if(DAYBOOK_BUILD_EXAMPLES)
   target_link_libraries(create_load PRIVATE daybook_warnings bench_harness absl::flags absl::flags_parse
     absl::flags_usage absl::str_format)
   add_executable(bare_beneficiary floors/bare_beneficiary_main.cc)
-  target_link_libraries(bare_beneficiary PRIVATE daybook_warnings beneficiary::api beneficiary::domain
+  target_link_libraries(bare_beneficiary PRIVATE daybook_warnings beneficiary::migration beneficiary::domain
     beneficiary::read_models daybook::app daybook::erasure)
   daybook_use_jemalloc(bare_beneficiary)
 

@@ -18,15 +18,18 @@ if(DAYBOOK_BUILD_EXAMPLES)
       beneficiary/types/v1/types.proto
       beneficiary/events/v1/events.proto
       beneficiary/commands/v1/commands.proto
+      beneficiary/conflicts/v1/conflicts.proto
       beneficiary/screening/v1/screening.proto
       beneficiary/state/v1/state.proto
       beneficiary/write_back/v1/write_back.proto)
   add_library(beneficiary::proto ALIAS beneficiary_proto)
 
   daybook_add_protos(beneficiary_api_proto GRPC ROOT ${CMAKE_CURRENT_SOURCE_DIR}
+    DEPS daybook_proto
     PROTOS
       beneficiary/api/v1/resources.proto
       beneficiary/api/v1/commands.proto
-      beneficiary/api/v1/queries.proto)
+      beneficiary/api/v1/queries.proto
+      beneficiary/rows/v1/rows.proto)
   add_library(beneficiary::api_proto ALIAS beneficiary_api_proto)
 endif()

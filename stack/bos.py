@@ -1,4 +1,4 @@
-"""BOS, the Django application in examples/beneficiary/bos, in a virtual environment of its own, behind gunicorn."""
+"""BOS, the Django application in examples/beneficiary/migration/bos, in a virtual environment of its own, behind gunicorn."""
 
 import json
 import os
@@ -12,7 +12,7 @@ from stack.base import HOST, ROOT, Problem, free_ports
 from stack.component import Component
 from stack.postgres import USER
 
-APPLICATION = ROOT / "examples" / "beneficiary" / "bos"
+APPLICATION = ROOT / "examples" / "beneficiary" / "migration" / "bos"
 
 
 class Bos(Component):

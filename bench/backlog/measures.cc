@@ -11,7 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "beneficiary/capture/bos.h"
+#include "beneficiary/migration/capture/bos.h"
 #include "beneficiary/processes/beneficiary_app.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "beneficiary/api/api.h"
-#include "beneficiary/domain/client.h"
+#include "beneficiary/migration/compat/compat.h"
+#include "beneficiary/migration/conflicts/conflicts.h"
+#include "beneficiary/migration/merge/client.h"
 #include "beneficiary/processes/aggregates.h"
-#include "beneficiary/read_models/compat.h"
-#include "beneficiary/read_models/conflicts.h"
 #include "beneficiary/read_models/detail.h"
 #include "beneficiary/read_models/list.h"
 #include "daybook/app/app.h"

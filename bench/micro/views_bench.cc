@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "beneficiary/domain/beneficiary.h"
-#include "beneficiary/domain/client.h"
-#include "beneficiary/read_models/compat.h"
+#include "beneficiary/migration/compat/compat.h"
+#include "beneficiary/migration/compat/render.h"
+#include "beneficiary/migration/merge/client.h"
 #include "beneficiary/read_models/compat_v1.h"
 #include "beneficiary/read_models/detail.h"
 #include "beneficiary/read_models/list.h"
 #include "beneficiary/read_models/list_v1.h"
-#include "beneficiary/read_models/render.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/codec/event_codec.h"

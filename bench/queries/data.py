@@ -23,10 +23,10 @@ INSTANCE = "uk"
 PAGE_SIZE = 50
 NAMESPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "beneficiary.daybook")
 # What decides how Daybook stores the rows; the loaded data is made anew when any of it changes.
-SEEDED_BY = tuple(f"examples/beneficiary/bos/{path}" for path in (
+SEEDED_BY = tuple(f"examples/beneficiary/migration/bos/{path}" for path in (
     "beneficiaries/management", "beneficiaries/migrations", "beneficiaries/models.py", "beneficiaries/made_up.py",
     "clients", "core"))
-STORED_BY = ("examples/beneficiary/domain", "examples/beneficiary/capture", "examples/beneficiary/read_models", "proto",
+STORED_BY = ("examples/beneficiary/domain", "examples/beneficiary/migration/capture", "examples/beneficiary/read_models", "proto",
              *(f"framework/daybook/{module}" for module in ("cdc", "codec", "projection", "runtime", "store")))
 LOAD_SECONDS_MAX = 600
 

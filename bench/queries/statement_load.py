@@ -17,7 +17,7 @@ import time
 import psycopg
 
 ROOT = next(p for p in pathlib.Path(__file__).resolve().parents if (p / "dev").is_file())
-sys.path.insert(0, str(ROOT / "examples/beneficiary/bos"))
+sys.path.insert(0, str(ROOT / "examples/beneficiary/migration/bos"))
 from beneficiaries.page_sql import PAGE_SQL, parameters  # noqa: E402
 
 PROCESSES = 2  # as many as BOS has

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "beneficiary/capture/bos.h"
+#include "beneficiary/migration/capture/bos.h"
 #include "beneficiary/processes/beneficiary_app.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/capture/internal/executor_sink.h"

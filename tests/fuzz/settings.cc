@@ -9,7 +9,7 @@
 #include "daybook/base/config.h"
 #include "daybook/base/internal/config_file.h"
 #include "daybook/base/internal/parse_retention.h"
-#include "daybook/base/internal/url.h"
+#include "daybook/base/url.h"
 #include "daybook/bus/internal/retention.h"
 #include "tests/fuzz/input.h"
 #include "tests/fuzz/parsers.h"

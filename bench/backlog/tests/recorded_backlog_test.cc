@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "beneficiary/capture/tests/fixtures.h"
+#include "beneficiary/migration/capture/tests/fixtures.h"
 #include "daybook/store/memory/memory_key_value.h"
 
 namespace daybook::bench {

@@ -1,4 +1,4 @@
-# The aggregates: pure functions of messages. Includes only the standard library, daybook/core and its own messages.
+# The aggregate: pure functions of messages. It uses no clock, randomness or I/O.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(gen ${CMAKE_CURRENT_BINARY_DIR}/gen)
 set(rules ${gen}/beneficiary/domain/validation_rules.inc)
@@ -12,28 +12,19 @@ add_custom_command(
   VERBATIM)
 
 add_library(beneficiary_domain STATIC
-  bos_image.cc bos_sync.cc checks.cc client.cc decide.cc evolve.cc identity.cc screening_rules.cc typed_text.cc
-  validation.cc internal/account_rules.cc internal/agreed.cc internal/changes_here.cc internal/conflicts.cc
-  internal/explain.cc internal/fields.cc internal/losses.cc internal/masking.cc internal/normalise.cc
-  internal/write_notes.cc ${rules})
+  checks.cc decide.cc evolve.cc identity.cc screening_rules.cc typed_text.cc validation.cc internal/account_rules.cc
+  internal/explain.cc internal/fields.cc internal/normalise.cc ${rules})
 add_library(beneficiary::domain ALIAS beneficiary_domain)
 target_compile_features(beneficiary_domain PUBLIC cxx_std_23)
 target_include_directories(beneficiary_domain PUBLIC ${PROJECT_SOURCE_DIR}/examples)
 target_include_directories(beneficiary_domain PRIVATE ${gen})
-target_link_libraries(beneficiary_domain PUBLIC daybook::core beneficiary::proto PRIVATE daybook_warnings)
+target_link_libraries(beneficiary_domain PUBLIC daybook::core beneficiary::proto PRIVATE daybook::codec daybook_warnings)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(beneficiary_domain_test
     SOURCES
-      tests/beneficiary_test.cc tests/bos_sync_property_test.cc tests/bos_sync_test.cc tests/checks_test.cc
-      tests/client_test.cc tests/conflicts_test.cc tests/identity_test.cc tests/normalise_test.cc tests/totality_test.cc
-      tests/other_log_test.cc tests/screening_rules_test.cc tests/two_writers_test.cc tests/typed_text_test.cc
-      tests/masking_test.cc tests/validation_test.cc
+      tests/beneficiary_test.cc tests/checks_test.cc tests/identity_test.cc tests/normalise_test.cc
+      tests/screening_rules_test.cc tests/totality_test.cc tests/typed_text_test.cc tests/validation_test.cc
     DEPS beneficiary::domain daybook::testing
-    SLOW BosSyncPropertyTest.*:SoundnessTest.*)
-  # It has one thread, and replaces operator new, which Clang's ThreadSanitizer does not allow.
-  if(NOT DAYBOOK_SANITIZE MATCHES "thread")
-    daybook_test(beneficiary_long_lists_test SOURCES tests/long_lists_test.cc DEPS beneficiary::domain)
-    target_link_options(beneficiary_long_lists_test PRIVATE LINKER:--wrap=memcmp)
-  endif()
+    SLOW SoundnessTest.*)
 endif()

@@ -1,4 +1,4 @@
-// The API's commands: what a client of the service asks for. BOS's commands are in bos_sync.cc.
+// The business rules. Each function gets the state and a command, and returns events, Unchanged or a rejection.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -19,6 +19,7 @@
 #include "beneficiary/domain/screening_rules.h"
 #include "beneficiary/domain/typed_text.h"
 #include "beneficiary/domain/validation.h"
+#include "daybook/codec/copy_fields.h"
 
 namespace beneficiary {
 
@@ -31,13 +32,14 @@ using daybook::Code;
 using daybook::Context;
 using daybook::Reject;
 using daybook::Unchanged;
+using daybook::codec::CopyFields;  // of a patch, it copies the fields that are present
 using internal::At;
 
 bool Registered(const State& s) { return s.lifecycle() == State::LIFECYCLE_REGISTERED; }
 
 Reject NotRegistered() { return Reject{Code::kNotFound, "NOT_REGISTERED", "There is no such beneficiary.", {}}; }
 
-// What every write but remove and restore wants first.
+// Most commands need a beneficiary that is registered and not removed.
 std::optional<Reject> RefuseWrite(const State& s) {
   if (!Registered(s)) return NotRegistered();
   if (s.removed()) {
@@ -61,7 +63,7 @@ void EvolveAll(State& s, const std::vector<Event>& events) {
   }
 }
 
-// The events, unless they would introduce violations.
+// Emits the events, unless they would introduce violations.
 Decision Validated(const State& s, std::vector<Event> events) {
   State after = s;
   EvolveAll(after, events);
@@ -70,8 +72,9 @@ Decision Validated(const State& s, std::vector<Event> events) {
   return Decision(std::move(events));
 }
 
+// Makes the screening pending if the decision changes what the provider checks.
 Decision Screened(const State& s, const Context& context, Decision decision) {
-  if (decision.emits()) AddPending(s, nullptr, context, decision.events());
+  if (decision.emits()) AddPending(s, context, decision.events());
   return decision;
 }
 
@@ -97,8 +100,8 @@ types::v1::BankAccount CreatedAccount(const types::v1::BankAccount& wanted, type
   return out;
 }
 
-// The list in the order it was sent. An address keeps its legacy id as long as those before it are legacy too and
-// smaller, so that legacy ones stay first and in key order.
+// The list keeps the order in which it was sent. Captured addresses come first, by their legacy ids, so an address keeps
+// that id only while the list still has this order.
 events::v1::EmailAddressesChanged EmailsFrom(const State& s, const commands::v1::EmailList& list,
                                              const Context& context) {
   auto out = At<events::v1::EmailAddressesChanged>(context);
@@ -132,12 +135,7 @@ std::optional<Event> AmendDetails(const State& s, const commands::v1::AmendBenef
   auto e = At<events::v1::DetailsAmended>(context);
   types::v1::Details& details = *e.mutable_details();
   details = s.details();
-  if (c.has_name()) details.set_name(c.name());
-  if (c.has_type()) details.set_type(c.type());
-  if (c.has_email_notification()) details.set_email_notification(c.email_notification());
-  if (c.has_reference_information()) details.set_reference_information(c.reference_information());
-  if (c.has_reason_for_trade()) details.set_reason_for_trade(c.reason_for_trade());
-  if (c.has_purpose_code()) details.set_purpose_code(c.purpose_code());
+  CopyFields(c, details);
   internal::Normalise(s.details(), details);
   const std::vector<std::string> changed = internal::ChangedFields(s.details(), details);
   if (changed.empty()) return std::nullopt;
@@ -145,35 +143,11 @@ std::optional<Event> AmendDetails(const State& s, const commands::v1::AmendBenef
   return e;
 }
 
-types::v1::Address Patched(types::v1::Address address, const commands::v1::AddressPatch& p) {
-  if (p.has_address_line_1()) address.set_address_line_1(p.address_line_1());
-  if (p.has_street_name()) address.set_street_name(p.street_name());
-  if (p.has_building_number()) address.set_building_number(p.building_number());
-  if (p.has_floor()) address.set_floor(p.floor());
-  if (p.has_apartment_office_number()) address.set_apartment_office_number(p.apartment_office_number());
-  if (p.has_city()) address.set_city(p.city());
-  if (p.has_state_region()) address.set_state_region(p.state_region());
-  if (p.has_post_code()) address.set_post_code(p.post_code());
-  if (p.has_country_code()) address.set_country_code(p.country_code());
-  return address;
-}
-
-types::v1::Regulatory Patched(types::v1::Regulatory regulatory, const commands::v1::RegulatoryPatch& p) {
-  if (p.has_inn()) regulatory.set_inn(p.inn());
-  if (p.has_kpp()) regulatory.set_kpp(p.kpp());
-  if (p.has_kio()) regulatory.set_kio(p.kio());
-  if (p.has_kbk()) regulatory.set_kbk(p.kbk());
-  if (p.has_vo()) regulatory.set_vo(p.vo());
-  if (p.has_russian_central_bank_account()) {
-    regulatory.set_russian_central_bank_account(p.russian_central_bank_account());
-  }
-  return regulatory;
-}
-
 std::optional<Event> AmendAddress(const State& s, const commands::v1::AddressPatch& patch, const Context& context) {
   auto e = At<events::v1::AddressChanged>(context);
   if (!patch.remove()) {
-    *e.mutable_address() = Patched(s.address(), patch);
+    *e.mutable_address() = s.address();
+    CopyFields(patch, *e.mutable_address());
     internal::Normalise(s.address(), *e.mutable_address());
   }
   const std::vector<std::string> changed = internal::ChangedFields(s.address(), e.address());
@@ -186,7 +160,8 @@ std::optional<Event> AmendRegulatory(const State& s, const commands::v1::Regulat
                                      const Context& context) {
   auto e = At<events::v1::RegulatoryDetailsChanged>(context);
   if (!patch.remove()) {
-    *e.mutable_regulatory() = Patched(s.regulatory(), patch);
+    *e.mutable_regulatory() = s.regulatory();
+    CopyFields(patch, *e.mutable_regulatory());
     internal::Normalise(s.regulatory(), *e.mutable_regulatory());
   }
   const std::vector<std::string> changed = internal::ChangedFields(s.regulatory(), e.regulatory());
@@ -230,23 +205,14 @@ void AddAccounts(const State& s, const commands::v1::AmendBeneficiary& c, const 
 }
 
 types::v1::BankAccount Patched(types::v1::BankAccount account, const commands::v1::AmendBankAccount& c) {
-  if (c.has_account_holder()) account.set_account_holder(c.account_holder());
-  if (c.has_currency()) account.set_currency(c.currency());
-  if (c.has_iban()) account.set_iban(c.iban());
-  if (c.has_account_number()) account.set_account_number(c.account_number());
-  if (c.has_bank_identifier()) account.set_bank_identifier(c.bank_identifier());
-  if (c.has_bank_identifier_type()) account.set_bank_identifier_type(c.bank_identifier_type());
-  if (c.has_swift_code()) account.set_swift_code(c.swift_code());
+  CopyFields(c, account);
   if (c.has_bank_name()) account.mutable_bank()->set_name(c.bank_name());
   if (c.has_bank_country_code()) account.mutable_bank()->set_country_code(c.bank_country_code());
   if (c.has_bank_address_line_1()) account.mutable_bank()->set_address_line_1(c.bank_address_line_1());
-  if (c.has_correspondent_swift_code()) account.set_correspondent_swift_code(c.correspondent_swift_code());
-  if (c.has_correspondent_account()) account.set_correspondent_account(c.correspondent_account());
-  if (c.has_active()) account.set_active(c.active());
   return account;
 }
 
-// Adds the deactivation that follows when these events take the last active account of an active beneficiary.
+// Deactivates the beneficiary if the events leave it without an active account.
 void DeactivateWithoutAccount(const State& s, const Context& context, std::vector<Event>& events) {
   if (!s.active() || !internal::HasActiveAccount(s)) return;
   State after = s;
@@ -265,7 +231,7 @@ Decision PendingScreening(const State& s, const std::string& review, const Conte
   return daybook::Emit(std::move(e));
 }
 
-// Also true of the commands that release 0.2.0 has stored, which have no subject.
+// The commands that release 0.2.0 has stored have no subject, so only their actor shows where they are from.
 bool IsFromScreening(const Context& context) {
   return context.actor == kScreeningProcess && context.RunsProcess(kScreeningProcess);
 }
@@ -354,7 +320,7 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::AddAlias& c, co
   e.mutable_alias()->set_alias(c.alias());
   std::vector<Event> out;
   out.emplace_back(std::move(e));
-  State aliases;  // no rule for them looks at anything else, and the accounts may be thousands
+  State aliases;  // their rules need nothing else, and there can be thousands of accounts
   aliases.set_lifecycle(s.lifecycle());
   *aliases.mutable_aliases() = s.aliases();
   return Screened(s, context, Validated(aliases, std::move(out)));
@@ -496,6 +462,16 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::RestoreBenefici
   if (!Registered(s)) return NotRegistered();
   if (!s.removed()) return Unchanged{};
   return Screened(s, context, daybook::Emit(At<events::v1::BeneficiaryRestored>(context)));
+}
+
+// The event's option `erases` makes Daybook clear the personal fields of all earlier events.
+Decision Beneficiary::Decide(const State& s, const commands::v1::EraseBeneficiary&, const Context&) {
+  if (s.lifecycle() == State::LIFECYCLE_PURGED) return Unchanged{};
+  if (!Registered(s)) return NotRegistered();
+  if (!s.removed()) {
+    return Reject{Code::kFailedPrecondition, "NOT_REMOVED", "Delete the beneficiary before you erase it.", {}};
+  }
+  return daybook::Emit(events::v1::BeneficiaryPurged());
 }
 
 }  // namespace beneficiary

@@ -6,12 +6,6 @@ namespace beneficiary {
 
 namespace {
 
-std::string BosName(std::string_view instance, std::string_view kind, std::string_view pk) {
-  std::string out = "bos-";
-  out.append(instance).append(kind).append(pk);
-  return out;
-}
-
 // Decimal digits of any length with a sign.
 struct Number {
   bool is_number = false;
@@ -37,16 +31,6 @@ int CompareMagnitudes(std::string_view a, std::string_view b) {
 }
 
 }  // namespace
-
-std::string BosBeneficiaryName(std::string_view instance, std::string_view pk) {
-  return BosName(instance, ":beneficiary:", pk);
-}
-
-std::string BosBankAccountName(std::string_view instance, std::string_view pk) {
-  return BosName(instance, ":bank_account:", pk);
-}
-
-std::string BosClientName(std::string_view instance, std::string_view pk) { return BosName(instance, ":client:", pk); }
 
 std::string CreatedBankAccountName(const daybook::CommandId& command_id, std::size_t index) {
   return command_id.ToString() + ":" + std::to_string(index);

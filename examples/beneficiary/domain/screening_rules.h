@@ -41,10 +41,11 @@ std::string SubjectDigest(const Beneficiary::State& s, const daybook::NameBasedI
 // The event that makes the screening pending here. It keeps the time of the last check.
 events::v1::ScreeningResultRecorded MadePending(const Beneficiary::State& s, const daybook::Context& context);
 
-// Puts MadePending in front of the events of a decision if they need a new screening and the service runs screening.
-// `from_bos` is the image that the events come from; nullptr if they are changes made here.
-void AddPending(const Beneficiary::State& s, const types::v1::BosImage* from_bos, const daybook::Context& context,
-                std::vector<Beneficiary::Event>& events);
+bool AnyNeedsScreening(const std::vector<Beneficiary::Event>& events);
+
+// Adds MadePending to a decision's events if they need a new screening, and the service runs screening. It comes first,
+// so that no revision shows the change as screened.
+void AddPending(const Beneficiary::State& s, const daybook::Context& context, std::vector<Beneficiary::Event>& events);
 
 }  // namespace beneficiary
 

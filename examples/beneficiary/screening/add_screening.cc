@@ -118,7 +118,8 @@ class ScreeningExtension final : public app::Extension {
 }  // namespace
 
 void AddScreening(daybook::App& app) {
-  app.ProcessIf<Screening, Beneficiary>(WhereToBegin);
+  app.ProcessIf<Screening, Beneficiary>(WhereToBegin)
+      .AcrossOwners();  // each screening changes only its own beneficiary
   app.With(std::make_unique<ScreeningExtension>());
 }
 

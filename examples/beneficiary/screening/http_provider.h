@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "beneficiary/screening/provider.h"
-#include "daybook/base/internal/secret_file.h"
+#include "daybook/base/secret_file.h"
 #include "daybook/http/client.h"
 
 namespace beneficiary::screening {

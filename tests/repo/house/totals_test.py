@@ -88,7 +88,7 @@ READ of size 4 at 0x7f1 thread T5
     #0 0x55f in memcpy (/lib/x86_64-linux-gnu/libc.so.6+0x1)
     #1 0x55e in std::copy(char*) /usr/include/c++/12/copy.h:1
     #2 0x55d in std::invoke(Handler) /usr/include/c++/12/invoke.h:60
-    #3 0x55c in beneficiary::Switch::Ask() examples/beneficiary/switch/switch.cc:7
+    #3 0x55c in beneficiary::Switch::Ask() examples/beneficiary/migration/switch/switch.cc:7
     #4 0x55b in start_thread (/lib/x86_64-linux-gnu/libc.so.6+0x89133)
 =>0x100: 00 f1
   0x110: 00 00
@@ -99,7 +99,7 @@ READ of size 4 at 0x7f1 thread T5
             "    READ of size 4 at 0x7f1 thread T5",
             "        #0 memcpy (/lib/x86_64-linux-gnu/libc.so.6+0x1)",
             "        #1 std::copy(char*) /usr/include/c++/12/copy.h:1",
-            "        #3 beneficiary::Switch::Ask() examples/beneficiary/switch/switch.cc:7",
+            "        #3 beneficiary::Switch::Ask() examples/beneficiary/migration/switch/switch.cc:7",
         ]
         self.assertEqual(lines[-7:-2], shown)
 

@@ -88,7 +88,7 @@ FORBIDDEN = {
     ),
     "optimize": (
         r"\b__OPTIMIZE__\b",
-        ("examples/beneficiary/capture/tests/fixtures.cc",),
+        ("examples/beneficiary/migration/capture/tests/fixtures.cc",),
         "a test's own source is compiled without optimisation in every build: ask cdc_test::CaseShare (fixtures.h)",
     ),
     "rd_kafka_assign": (

@@ -71,9 +71,9 @@ class LayersTest(unittest.TestCase):
         self.green("examples/beneficiary/domain/tests/x_test.cc", '"daybook/testing/spec.h"')
 
     def test_the_examples_folders_are_layers_too(self):
-        self.red("examples/beneficiary/capture/x.cc", '"beneficiary/read_models/render.h"')
+        self.red("examples/beneficiary/migration/capture/x.cc", '"beneficiary/migration/compat/render.h"')
         self.red("examples/beneficiary/read_models/x.cc", '"daybook/cdc/row_store.h"')
-        self.green("examples/beneficiary/api/x.cc", '"beneficiary/read_models/render.h"')
+        self.green("examples/beneficiary/api/x.cc", '"beneficiary/migration/compat/render.h"')
         self.red(STORE, '"beneficiary/domain/beneficiary.h"')
 
     def test_third_party_headers_stay_in_their_folders(self):

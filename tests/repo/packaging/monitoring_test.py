@@ -14,7 +14,7 @@ from tests.needs import need_programs
 FOLDER = ROOT / "packaging" / "monitoring"
 PAGE = ROOT / "examples" / "beneficiary" / "docs" / "alerts.md"
 MANUAL = ROOT / "docs" / "operate" / "monitor.md"
-REMEDIES = ROOT / "examples" / "beneficiary" / "switch" / "diagnosis.cc"
+REMEDIES = ROOT / "examples" / "beneficiary" / "migration" / "switch" / "diagnosis.cc"
 METRIC = re.compile(r"\b[a-z]+(?:_[a-z0-9]+)+\b")
 # Words of PromQL, labels, and what Prometheus adds.
 NO_METRIC = {"histogram_quantile", "count_over_time", "max_over_time", "answered_by"}

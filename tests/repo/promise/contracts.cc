@@ -5,8 +5,9 @@
 #include <iostream>
 #include <string>
 
+#include "beneficiary/migration/client_topics.h"
 #include "beneficiary/processes/aggregates.h"
-#include "beneficiary/processes/topics.h"
+#include "beneficiary/topics.h"
 #include "daybook/app/app.h"
 #include "daybook/cluster/internal/journal_topic.h"
 #include "daybook/topics/tests/topic_service.h"

@@ -14,9 +14,10 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "beneficiary/capture/bos.h"
-#include "beneficiary/capture/tests/live_kit.h"
-#include "beneficiary/domain/topics.h"
+#include "beneficiary/migration/capture/bos.h"
+#include "beneficiary/migration/capture/tests/live_kit.h"
+#include "beneficiary/migration/client_topics.h"
+#include "beneficiary/topics.h"
 #include "daybook/base/clock.h"
 #include "daybook/capture/internal/topic_publisher.h"
 #include "daybook/kafka/internal/kafka_bus.h"

@@ -1,7 +1,7 @@
 // Takes commands for beneficiaries, and has no read models: a service for --copies. See share_test.py.
 #include "beneficiary/commands/v1/commands.pb.h"
 #include "beneficiary/domain/beneficiary.h"
-#include "beneficiary/domain/client.h"
+#include "beneficiary/migration/merge/client.h"
 #include "daybook/app/app.h"
 #include "daybook/erasure/sweep.h"
 #include "daybook/topics/cluster.h"

@@ -178,7 +178,7 @@ class BosTest(unittest.TestCase):
 
 
 def operations():
-    text = (ROOT / "examples/beneficiary/bos/beneficiaries/history.py").read_text("utf-8")
+    text = (ROOT / "examples/beneficiary/migration/bos/beneficiaries/history.py").read_text("utf-8")
     decorated = [part.partition("def ")[2].partition("(")[0] for part in text.split("\n@operation(")[1:]]
     assert len(decorated) > 20
     return set(decorated)

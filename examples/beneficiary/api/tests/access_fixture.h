@@ -5,7 +5,7 @@
 #include <string>
 
 #include "beneficiary/api/tests/api_fixture.h"
-#include "beneficiary/domain/client.h"
+#include "beneficiary/migration/merge/client.h"
 #include "daybook/app/internal/access/admission.h"
 
 namespace beneficiary {

@@ -5,8 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "beneficiary/api/tests/api_fixture.h"
-#include "beneficiary/domain/client.h"
 #include "beneficiary/domain/identity.h"
+#include "beneficiary/migration/merge/bos_ids.h"
+#include "beneficiary/migration/merge/client.h"
 #include "daybook/base/uuid_source.h"
 
 namespace beneficiary {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "beneficiary/write_back/write_back.h"
+#include "beneficiary/migration/write_back/write_back.h"
 #include "daybook/app/engine.h"
 #include "daybook/codec/internal/envelope.h"
 #include "daybook/v1/process.pb.h"

@@ -2,7 +2,6 @@
 #define BENEFICIARY_DOMAIN_INTERNAL_FIELDS_H_
 
 #include <array>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,7 +9,7 @@
 #include "beneficiary/types/v1/types.pb.h"
 
 // The text fields of the domain's messages as tables, so that comparing, merging and patching are loops and a field
-// forgotten in one of them is forgotten in none. Include from this folder's .cc files only.
+// forgotten in one of them is forgotten in none.
 namespace beneficiary::internal {
 
 template <class M>
@@ -87,37 +86,6 @@ std::vector<std::string> ChangedFields(const types::v1::Details& a, const types:
 std::vector<std::string> ChangedFields(const types::v1::Address& a, const types::v1::Address& b);
 std::vector<std::string> ChangedFields(const types::v1::Regulatory& a, const types::v1::Regulatory& b);
 std::vector<std::string> ChangedFields(const types::v1::BankAccount& a, const types::v1::BankAccount& b);
-
-// Whether a field of the account's own row differs: anything but swift_code and bank.
-bool OwnRowDiffers(const types::v1::BankAccount& a, const types::v1::BankAccount& b);
-
-// Asked where both sides have changed a field to different values: whether the one from BOS is taken.
-using TakesTheirs = std::function<bool(std::string_view field, const std::string& theirs, const std::string& ours)>;
-
-// Sets in `ours` each field in which `theirs` differs from `base`, but for those that have changed here, too, and that
-// `takes_theirs` leaves as they are.
-void MergeChanged(const types::v1::Address& base, const types::v1::Address& theirs, const TakesTheirs& takes_theirs,
-                  types::v1::Address& ours);
-void MergeChanged(const types::v1::Regulatory& base, const types::v1::Regulatory& theirs,
-                  const TakesTheirs& takes_theirs, types::v1::Regulatory& ours);
-void MergeChanged(const types::v1::BankAccount& base, const types::v1::BankAccount& theirs,
-                  const TakesTheirs& takes_theirs, types::v1::BankAccount& ours);
-
-// The texts of a part, with commas between them: for people, who have to recognise it.
-std::string SummaryOf(const types::v1::Address& address);
-std::string SummaryOf(const types::v1::Regulatory& regulatory);
-std::string SummaryOf(const types::v1::BankAccount& account);
-
-// As the API writes them: "business", "clear", "true"; "" if unspecified.
-std::string WordOf(types::v1::EntityType type);
-std::string WordOf(types::v1::ScreeningStatus status);
-inline std::string WordOf(bool flag) { return flag ? "true" : "false"; }
-inline const std::string& WordOf(const std::string& text) { return text; }
-
-// Makes JSON pointers of names: "/address/city" of "city".
-inline auto Below(std::string_view part) {
-  return [part](std::string_view name) { return std::string(part).append("/").append(name); };
-}
 
 }  // namespace beneficiary::internal
 

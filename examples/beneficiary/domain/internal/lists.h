@@ -11,8 +11,7 @@
 #include "beneficiary/domain/identity.h"
 #include "beneficiary/state/v1/state.pb.h"
 
-// The order of children: by legacy id, then those added here in the order they were added. Include from this folder's
-// .cc files only.
+// The order of children: by legacy id, then those added here in the order they were added.
 namespace beneficiary::internal {
 
 inline const std::string& TextOf(const types::v1::Alias& row) { return row.alias(); }
@@ -97,10 +96,20 @@ inline types::v1::BankAccount* FindAccountLike(state::v1::BeneficiaryState& s, c
   return at_place != nullptr ? at_place : FindAccount(s, like.id());
 }
 
-// Removes the account with the id of `like`.
-inline void RemoveAccount(state::v1::BeneficiaryState& s, const types::v1::BankAccount& like) {
-  RemoveRow(*s.mutable_bank_accounts(), like.legacy_id(),
-            [&](const types::v1::BankAccount& account) { return account.id() == like.id(); });
+// `legacy_id` only speeds up the search.
+inline void RemoveAccount(state::v1::BeneficiaryState& s, std::string_view id, std::string_view legacy_id) {
+  RemoveRow(*s.mutable_bank_accounts(), legacy_id, [&](const types::v1::BankAccount& row) { return row.id() == id; });
+}
+
+// Replaces the account with the same id, which moves if its legacy id changes.
+inline void ReplaceAccount(state::v1::BeneficiaryState& s, const types::v1::BankAccount& account) {
+  types::v1::BankAccount* const same = FindAccountLike(s, account);
+  if (same != nullptr && same->legacy_id() == account.legacy_id()) {
+    *same = account;
+    return;
+  }
+  RemoveAccount(s, account.id(), account.legacy_id());
+  InsertInOrder(*s.mutable_bank_accounts(), account);
 }
 
 // Replaces an account with the same id. For one from BOS, those with other legacy ids are not read: an account that

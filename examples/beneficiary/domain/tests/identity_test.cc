@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "beneficiary/migration/merge/bos_ids.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/testing/internal/fake_ids.h"
 

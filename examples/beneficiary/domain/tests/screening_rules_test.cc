@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
-#include "beneficiary/domain/tests/bos_images.h"
 #include "beneficiary/domain/tests/builders.h"
+#include "beneficiary/migration/merge/tests/bos_images.h"
 #include "daybook/base/uuid_source.h"
 
 namespace beneficiary::screening_rules_test {

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "beneficiary/domain/beneficiary.h"
-#include "beneficiary/domain/client.h"
 #include "beneficiary/domain/tests/builders.h"
 #include "beneficiary/domain/tests/random.h"
 #include "beneficiary/domain/validation.h"
+#include "beneficiary/migration/merge/client.h"
 
 namespace beneficiary {
 namespace {

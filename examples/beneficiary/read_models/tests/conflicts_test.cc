@@ -1,5 +1,5 @@
 // The list of what was overwritten.
-#include "beneficiary/read_models/conflicts.h"
+#include "beneficiary/migration/conflicts/conflicts.h"
 
 #include <gtest/gtest.h>
 

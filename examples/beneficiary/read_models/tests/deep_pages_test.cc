@@ -6,7 +6,7 @@
 #include <random>
 #include <tuple>
 
-#include "beneficiary/read_models/internal/compat_order.h"
+#include "beneficiary/migration/compat/compat_order.h"
 #include "beneficiary/read_models/tests/view_log.h"
 #include "daybook/base/uuid_source.h"
 

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "beneficiary/domain/identity.h"
+#include "beneficiary/migration/merge/bos_ids.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/uuid_source.h"
 

@@ -1,7 +1,7 @@
 // The read models against what BOS itself answered (tests/fixtures): bytes, not meanings.
 #include <gtest/gtest.h>
 
-#include "beneficiary/read_models/render.h"
+#include "beneficiary/migration/compat/render.h"
 #include "beneficiary/read_models/tests/fixture_set.h"
 #include "beneficiary/read_models/tests/view_log.h"
 #include "daybook/base/hash.h"

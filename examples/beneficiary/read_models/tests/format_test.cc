@@ -1,7 +1,7 @@
 // The bytes that callers keep, and that pages of another process go on from.
 #include <gtest/gtest.h>
 
-#include "beneficiary/read_models/internal/compat_rows.h"
+#include "beneficiary/migration/compat/compat_rows.h"
 #include "beneficiary/read_models/tests/view_log.h"
 #include "daybook/base/hash.h"
 #include "daybook/store/tests/table_dump.h"

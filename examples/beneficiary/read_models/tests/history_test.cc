@@ -7,7 +7,7 @@
 #include <random>
 #include <tuple>
 
-#include "beneficiary/read_models/render.h"
+#include "beneficiary/migration/compat/render.h"
 #include "beneficiary/read_models/tests/random_commands.h"
 #include "beneficiary/read_models/tests/view_log.h"
 

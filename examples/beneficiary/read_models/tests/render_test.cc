@@ -1,4 +1,4 @@
-#include "beneficiary/read_models/render.h"
+#include "beneficiary/migration/compat/render.h"
 
 #include <gtest/gtest.h>
 

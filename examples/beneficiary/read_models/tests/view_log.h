@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "beneficiary/domain/beneficiary.h"
-#include "beneficiary/domain/client.h"
-#include "beneficiary/read_models/compat.h"
+#include "beneficiary/migration/compat/compat.h"
+#include "beneficiary/migration/conflicts/conflicts.h"
+#include "beneficiary/migration/merge/client.h"
 #include "beneficiary/read_models/compat_v1.h"
-#include "beneficiary/read_models/conflicts.h"
 #include "beneficiary/read_models/detail.h"
 #include "beneficiary/read_models/list.h"
 #include "beneficiary/read_models/list_v1.h"

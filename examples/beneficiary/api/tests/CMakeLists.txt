@@ -1,0 +1,1 @@
+# Every rule of the API, as its callers see it.

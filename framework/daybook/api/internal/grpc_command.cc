@@ -1,6 +1,7 @@
 #include "daybook/api/internal/grpc_command.h"
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/util/time_util.h>
 
 #include <algorithm>
 #include <utility>
@@ -25,6 +26,26 @@ namespace {
 Reject MalformedRequest(std::vector<Violation> violations) {
   return {Code::kInvalidArgument, "MALFORMED_REQUEST",
           "The request has fields that are not valid here. BadRequest lists them.", std::move(violations)};
+}
+
+bool IsValidTime(const pb::Timestamp& time) {
+  using pb::util::TimeUtil;
+  return time.seconds() >= TimeUtil::kTimestampMinSeconds && time.seconds() <= TimeUtil::kTimestampMaxSeconds &&
+         time.nanos() >= 0 && time.nanos() <= 999'999'999;
+}
+
+// Reports the request's fields whose Timestamp is not a time, as reading a REST body does.
+void AddInvalidTimes(const Message& request, std::vector<Violation>& malformed) {
+  const pb::Descriptor& type = *request.GetDescriptor();
+  for (int i = 0; i < type.field_count(); ++i) {
+    const pb::FieldDescriptor* const field = type.field(i);
+    if (field->is_repeated() || field->message_type() != pb::Timestamp::descriptor()) continue;
+    const auto& time = static_cast<const pb::Timestamp&>(request.GetReflection()->GetMessage(request, field));
+    if (IsValidTime(time)) continue;
+    std::string pointer = absl::StrCat("/", field->name());
+    if (std::ranges::contains(malformed, pointer, &Violation::pointer)) continue;
+    malformed.push_back({std::move(pointer), "NOT_A_TIME", "Expected a time of the years 1 to 9999."});
+  }
 }
 
 }  // namespace
@@ -92,7 +113,9 @@ absl::StatusOr<WriteOrReject> ReadCommand(const CommandRoute& route, const Calle
   CompleteRequestMask(*route.part, *request, malformed);
   if (!malformed.empty()) return MalformedRequest(std::move(malformed));
   CommandOr<std::unique_ptr<Message>> command = CommandOfRequest(route, *request);
-  if (!command) return MalformedRequest({command.error()});
+  if (!command) malformed.push_back(command.error());
+  AddInvalidTimes(*request, malformed);
+  if (!malformed.empty()) return MalformedRequest(std::move(malformed));
   write.command = *std::move(command);
   DAYBOOK_ASSIGN_OR_RETURN(write.head, head);
   return write;

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/own_requests.h"
 #include "daybook/app/answers.h"
+#include "daybook/app/internal/json/api_fields.h"
 #include "daybook/app/internal/json/canonical_json.h"
 #include "daybook/app/internal/json/flat_json.h"
 #include "daybook/app/internal/json/json_fields.h"
@@ -91,6 +92,11 @@ void ReadPlainBody(const CommandRoute& route, const http::Request& request, Writ
   FillFromPath(route, request, *write.command, malformed);
 }
 
+// With plain JSON, a request cannot choose an enum's zero value, although a response may have null for it.
+bool RefusesNull(const FieldDescriptor& field) {
+  return ApiOf(field).not_null() || (field.enum_type() != nullptr && IsNullIfEmpty(field));
+}
+
 // Reports the members that the options of their fields do not allow. ReadMessage reports everything else.
 void CheckMembers(const boost::json::value& value, const google::protobuf::Descriptor& type, WriteKind kind,
                   const std::string& pointer, BodyFindings& found) {
@@ -102,7 +108,7 @@ void CheckMembers(const boost::json::value& value, const google::protobuf::Descr
     const auto place = [&] { return pointer + PointerStep(name); };
     if (!IsWritable(*field, kind)) {
       daybook::internal::AddViolation(found.malformed, place(), "UNKNOWN_FIELD", "This request cannot set the field.");
-    } else if (member.value().is_null() && kind == WriteKind::kUpdate && ApiOf(*field).not_null()) {
+    } else if (member.value().is_null() && kind == WriteKind::kUpdate && RefusesNull(*field)) {
       found.broken_rules.push_back({place(), "REQUIRED", "This field always has a value, so null cannot clear it."});
     } else if (field->message_type() != nullptr && member.value().is_array()) {
       const boost::json::array& elements = member.value().get_array();

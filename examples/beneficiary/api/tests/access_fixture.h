@@ -1,9 +1,9 @@
 #ifndef BENEFICIARY_API_TESTS_ACCESS_FIXTURE_H_
 #define BENEFICIARY_API_TESTS_ACCESS_FIXTURE_H_
 
-#include <memory>
 #include <string>
 
+#include "absl/synchronization/notification.h"
 #include "beneficiary/api/tests/api_fixture.h"
 #include "beneficiary/migration/merge/client.h"
 #include "daybook/app/internal/access/admission.h"
@@ -12,13 +12,13 @@ namespace beneficiary {
 
 inline constexpr char kOtherClientId[] = "EBPCLI000043";
 
-// An admission that restricts callers to the clients that a header lists.
-inline std::shared_ptr<daybook::app::Admission> Restricting() {
+// Restricts callers to the clients and roles that their headers list.
+inline daybook::app::AdmissionOptions Restricting() {
   daybook::app::AdmissionOptions options;
   options.read_clients_header = "X-Read-Clients";
   options.write_clients_header = "X-Write-Clients";
   options.roles_header = "X-Roles";
-  return std::make_shared<daybook::app::Admission>(std::move(options));
+  return options;
 }
 
 // What the gateway says of a beneficiary of this client at BOS.
@@ -49,11 +49,9 @@ class AccessFixture : public ApiTest {
   static constexpr char kUnknownId[] = "00000000-0000-5000-8000-0000000000ff";
 
   void SetUp() override {
-    ApiTest::SetUp();
-    admission_ = Restricting();
-    api::RestOptions options;
-    options.admission = admission_;
-    Serve({.compat_instance = "uk"}, options);
+    settings_.edges.admission = Restricting();
+    compat_instance_ = "uk";
+    ASSERT_NO_FATAL_FAILURE(Start());
     BosSays(SyncFor(kClientId));
     for (const char* client : {kClientId, kOtherClientId}) BosHasClient(client);
   }
@@ -92,8 +90,6 @@ class AccessFixture : public ApiTest {
     EXPECT_TRUE(loaded.ok()) << loaded.status();
     return loaded.ok() ? loaded->revision : daybook::Revision();
   }
-
-  std::shared_ptr<daybook::app::Admission> admission_;
 };
 
 }  // namespace beneficiary

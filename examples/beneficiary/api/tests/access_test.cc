@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cctype>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,7 +13,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "beneficiary/api/identifiers.h"
 #include "beneficiary/api/tests/access_fixture.h"
 #include "beneficiary/domain/identity.h"
 #include "daybook/app/internal/identifiers.h"
@@ -34,7 +34,7 @@ struct RouteRequest {
   std::string route;
   std::string target;
   std::string body;
-  bool forbids = false;  // the document has a 403
+  bool forbids = false;  // it refuses a caller who may not have the client
 };
 
 class AccessTest : public AccessFixture {
@@ -86,8 +86,9 @@ class AccessTest : public AccessFixture {
         {"GET /v1/conflicts", absl::StrCat("?client_id=", kClientId)},
         {"GET /v1/beneficiary-requirements", "?bank_country=ES&currency=EUR&type=business"},
     };
+    const std::set<std::string> open_to_all = {"/v1/beneficiary-requirements", "/v1/screening-reviews"};
     const std::string operation = AnOperation();
-    std::vector<RouteRequest> all;
+    std::vector<RouteRequest> all = {{"GET", "GET /openapi.json", "/openapi.json", ""}};  // it does not list itself
     const boost::json::value document = Parse(GetAs(May("", ""), "/openapi.json").body);
     for (const auto& path : document.at("paths").as_object()) {
       for (const auto& method : path.value().as_object()) {
@@ -105,7 +106,7 @@ class AccessTest : public AccessFixture {
                                                              {"/v1/operations/{operation_id}", operation}});
         if (const auto query = queries.find(request.route); query != queries.end()) request.target += query->second;
         if (const auto body = bodies.find(request.route); body != bodies.end()) request.body = body->second;
-        request.forbids = method.value().at("responses").as_object().contains("403");
+        request.forbids = !open_to_all.contains(template_text);
         all.push_back(std::move(request));
       }
     }
@@ -213,10 +214,24 @@ TEST_F(AccessTest, ABeneficiaryOfBosIsNeitherErasedNorReverted) {
   EXPECT_EQ(RevisionOf(kId), deleted);
 }
 
-TEST(RolesTest, WithoutARolesHeaderOnlyWhoMayWriteEveryClientIsAReviewer) {
-  const commands::v1::RecordScreeningResult result;
-  EXPECT_TRUE(api::CheckRole({.writable = app::ClientSet::All()}, result, api::RolesFrom::kClients).ok());
-  EXPECT_FALSE(api::CheckRole({.writable = app::ClientSet::Of({kClientId})}, result, api::RolesFrom::kClients).ok());
+TEST_F(AccessTest, OnlyAnEraserWhoMayWriteEveryClientErases) {
+  const std::string path(SendAs(May("*", "*"), {"POST", "", kCollection, kAcme}).Header("Location"));
+  ASSERT_EQ(SendAs(May("*", "*"), {"DELETE", "", path, ""}).status, 204);
+  const RouteRequest erase = {"POST", "", path + ":erase", ""};
+  EXPECT_EQ(ProblemOf(SendAs(May("*", "*", "reviewer"), erase)), "403 role-required");
+  EXPECT_EQ(ProblemOf(SendAs(May("*", kClientId, "eraser"), erase)), "403 client-not-allowed");
+  EXPECT_EQ(GetAs(May("*", ""), path).status, 200);
+  EXPECT_EQ(SendAs(May("", "*", "eraser"), erase).status, 204);
+  EXPECT_EQ(GetAs(May("*", ""), path).status, 404);
+}
+
+TEST_F(AccessTest, WithoutARolesHeaderOnlyWhoMayWriteEveryClientIsAReviewer) {
+  settings_.edges.admission.roles_header = "";
+  ASSERT_NO_FATAL_FAILURE(Start());
+  const RouteRequest result = {"POST", "", absl::StrCat("/v1/beneficiaries/", kId, ":screening-result"),
+                               R"({"status":"clear"})"};
+  EXPECT_EQ(ProblemOf(SendAs(May("*", kClientId), result)), "403 role-required");
+  EXPECT_EQ(SendAs(May("*", "*", ""), result).status, 200);
 }
 
 // Ids are derived from BOS's keys: who could tell unknown ones from those of others could count their beneficiaries.
@@ -331,7 +346,8 @@ TEST_F(AccessTest, APurgedBeneficiaryIsNobodysAgain) {
 
 // Otherwise a caller passes for another one, gets the answer to that one's key, and has a limit of its own each time.
 TEST_F(AccessTest, WithoutListsOneCallerCannotPassForAnother) {
-  Serve({}, {});
+  settings_.edges.admission = {};
+  ASSERT_NO_FATAL_FAILURE(Start());
   const auto write = [&](Headers caller) {
     caller.emplace_back("Idempotency-Key", "the same");
     return Write("POST", kCollection, kAcme, std::move(caller));

@@ -24,11 +24,7 @@ struct PastClock {
 
 class ExpiredKeysTest : public PastClock, public ApiTest {
  protected:
-  daybook::app::EngineOptions Options() const override {
-    daybook::app::EngineOptions options;
-    options.clock = &clock;
-    return options;
-  }
+  void Configure(daybook::app::EngineOptions& options) override { options.clock = &clock; }
   Reply Post(const std::string& path, const std::string& body) {
     return Write("POST", path, body, {{"Idempotency-Key", "row 7"}});
   }

@@ -14,12 +14,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "beneficiary/api/grpc_api.h"
-#include "beneficiary/api/identifiers.h"
 #include "beneficiary/api/tests/access_fixture.h"
 #include "beneficiary/api/v1/commands.grpc.pb.h"
 #include "beneficiary/api/v1/queries.grpc.pb.h"
-#include "daybook/grpc/internal/server.h"
 #include "daybook/grpc/internal/status.h"
 #include "daybook/testing/fake_clock.h"
 
@@ -37,29 +34,9 @@ using Metadata = std::vector<std::pair<std::string, std::string>>;
 
 class GrpcAccessTest : public AccessFixture {
  protected:
-  void SetUp() override {
-    AccessFixture::SetUp();
-    ServeGrpc(admission_);
-  }
-
-  void ServeGrpc(std::shared_ptr<app::Admission> admission) {
-    stub_.reset();
-    grpc_.reset();
-    api::GrpcOptions options;
-    options.admission = std::move(admission);
-    api_ = std::make_unique<api::GrpcApi>(*service_, options);
-    daybook::rpc::ServerOptions server_options;
-    server_options.address = "127.0.0.1:0";
-    auto server = daybook::rpc::Server::Start(server_options, api_->services());
-    ASSERT_TRUE(server.ok()) << server.status();
-    grpc_ = *std::move(server);
-    stub_ = std::make_unique<::grpc::GenericStub>(
-        ::grpc::CreateChannel(absl::StrCat("127.0.0.1:", grpc_->port()), ::grpc::InsecureChannelCredentials()));
-  }
-
-  void TearDown() override {
-    grpc_.reset();
-    AccessFixture::TearDown();
+  void RestartWith(const app::AdmissionOptions& admission) {
+    settings_.edges.admission = admission;
+    Start();
   }
 
   static Metadata May(const std::string& read, const std::string& write, const std::string& roles = "reviewer") {
@@ -77,7 +54,8 @@ class GrpcAccessTest : public AccessFixture {
     const ::grpc::ByteBuffer buffer(&slice, 1);
     ::grpc::CompletionQueue queue;
     const std::string name = absl::StrCat("/", method.service()->full_name(), "/", method.name());
-    const auto call = stub_->PrepareUnaryCall(&context, name, buffer, &queue);
+    ::grpc::GenericStub stub(Channel());
+    const auto call = stub.PrepareUnaryCall(&context, name, buffer, &queue);
     call->StartCall();
     ::grpc::ByteBuffer answer;
     ::grpc::Status status;
@@ -149,9 +127,7 @@ class GrpcAccessTest : public AccessFixture {
     return response.operation().id();
   }
 
-  std::unique_ptr<api::GrpcApi> api_;
-  std::unique_ptr<daybook::rpc::Server> grpc_;
-  std::unique_ptr<::grpc::GenericStub> stub_;
+  daybook::testing::FakeClock clock_;
 };
 
 TEST_F(GrpcAccessTest, EveryMethodRefusesWhoIsNotNamed) {
@@ -173,7 +149,7 @@ TEST_F(GrpcAccessTest, EveryMethodRefusesWhoIsNotNamed) {
 }
 
 TEST_F(GrpcAccessTest, WithoutListsTwoIdentitiesAreRefusedToo) {
-  ServeGrpc(std::make_shared<app::Admission>(app::AdmissionOptions()));
+  ASSERT_NO_FATAL_FAILURE(RestartWith({}));
   const std::string nowhere;
   for (const MethodDescriptor* method : EveryMethod()) {
     const auto request = RequestFor(*method, nowhere);
@@ -246,12 +222,11 @@ TEST_F(GrpcAccessTest, AnUnknownIdAndAnotherClientsAreTheSame) {
 }
 
 TEST_F(GrpcAccessTest, WhoAsksTooOftenIsToldWhenToAskAgain) {
-  daybook::testing::FakeClock clock;
   app::AdmissionOptions options;
   options.requests_per_second_max = 0.5;
   options.requests_burst = 1;
-  options.clock = &clock;
-  ServeGrpc(std::make_shared<app::Admission>(std::move(options)));
+  options.clock = &clock_;
+  ASSERT_NO_FATAL_FAILURE(RestartWith(options));
   const std::string nowhere;
   for (const MethodDescriptor* method : EveryMethod()) Call(*method, *RequestFor(*method, nowhere), {});
   for (const MethodDescriptor* method : EveryMethod()) {

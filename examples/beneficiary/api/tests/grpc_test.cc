@@ -6,17 +6,15 @@
 #include <memory>
 #include <string>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "beneficiary/api/grpc_api.h"
-#include "beneficiary/api/identifiers.h"
 #include "beneficiary/api/tests/api_fixture.h"
-#include "beneficiary/api/tests/refusal_kit.h"
 #include "beneficiary/api/v1/commands.grpc.pb.h"
 #include "beneficiary/api/v1/queries.grpc.pb.h"
+#include "beneficiary/migration/write_back/tests/refusal_kit.h"
 #include "daybook/app/internal/identifiers.h"
 #include "daybook/base/reason.h"
-#include "daybook/grpc/internal/server.h"
 #include "daybook/grpc/internal/status.h"
 
 namespace beneficiary {
@@ -24,27 +22,21 @@ namespace {
 
 namespace v1 = api::v1;
 using ::testing::ElementsAre;
+using ::testing::Field;
 using ::testing::HasSubstr;
 
 class GrpcTest : public ApiTest {
  protected:
   void SetUp() override {
-    ApiTest::SetUp();
-    api_ = std::make_unique<api::GrpcApi>(*service_, api::GrpcOptions());
-    daybook::rpc::ServerOptions options;
-    options.address = "127.0.0.1:0";
-    auto server = daybook::rpc::Server::Start(options, api_->services());
-    ASSERT_TRUE(server.ok()) << server.status();
-    grpc_ = *std::move(server);
-    const auto channel =
-        ::grpc::CreateChannel(absl::StrCat("127.0.0.1:", grpc_->port()), ::grpc::InsecureChannelCredentials());
-    commands_ = v1::BeneficiaryCommands::NewStub(channel);
-    queries_ = v1::BeneficiaryQueries::NewStub(channel);
+    ASSERT_NO_FATAL_FAILURE(Start());
+    commands_ = v1::BeneficiaryCommands::NewStub(Channel());
+    queries_ = v1::BeneficiaryQueries::NewStub(Channel());
   }
 
   void TearDown() override {
-    grpc_.reset();
-    ApiTest::TearDown();
+    commands_.reset();
+    queries_.reset();
+    Stop();
   }
 
   // Calls with a deadline; the status with its reason.
@@ -95,8 +87,6 @@ class GrpcTest : public ApiTest {
     return response.beneficiary();
   }
 
-  std::unique_ptr<api::GrpcApi> api_;
-  std::unique_ptr<daybook::rpc::Server> grpc_;
   std::unique_ptr<v1::BeneficiaryCommands::Stub> commands_;
   std::unique_ptr<v1::BeneficiaryQueries::Stub> queries_;
 };
@@ -259,6 +249,28 @@ TEST_F(GrpcTest, EveryMethodDoesWhatItsRestRouteDoes) {
   EXPECT_EQ(Call(*commands_, &Stub::DeleteBankAccount, drop, response).error_code(), ::grpc::StatusCode::NOT_FOUND);
 }
 
+TEST_F(GrpcTest, UpperCaseIdsNameTheSameBeneficiaryAndAccount) {
+  const v1::Beneficiary created = CreateAcme();
+  v1::UpdateBankAccountRequest update;
+  update.set_id(absl::AsciiStrToUpper(created.id()));
+  update.set_account_id(absl::AsciiStrToUpper(created.bank_accounts(0).id()));
+  update.mutable_bank_account()->set_account_holder("Other");
+  *update.mutable_options() = Waiting("", "*");
+  v1::WriteResponse response;
+  ASSERT_TRUE(Call(*commands_, &v1::BeneficiaryCommands::Stub::UpdateBankAccount, update, response).ok());
+  EXPECT_EQ(response.operation().beneficiary_id(), created.id());
+  v1::GetBeneficiaryRequest get;
+  get.set_id(update.id());
+  v1::Beneficiary read;
+  ASSERT_TRUE(Call(*queries_, &v1::BeneficiaryQueries::Stub::GetBeneficiary, get, read).ok());
+  EXPECT_EQ(read.id(), created.id());
+  EXPECT_EQ(read.bank_accounts(0).account_holder(), "Other");
+  v1::BeneficiaryRefusal refusal;
+  StoreWriteBack(*engine_, created.id(), Refused("BOS_IS_AHEAD", {}));
+  ASSERT_TRUE(Call(*queries_, &v1::BeneficiaryQueries::Stub::GetBeneficiaryRefusal, get, refusal).ok());
+  EXPECT_TRUE(refusal.has_refusal());
+}
+
 TEST_F(GrpcTest, TheLifeOfABeneficiary) {
   const std::string id = CreateAcme().id();
   v1::WriteResponse response;
@@ -282,9 +294,9 @@ TEST_F(GrpcTest, TheLifeOfABeneficiary) {
   EXPECT_EQ(response.beneficiary().screening().checked_at().seconds(), 1'767'323'045);
   screening.mutable_checked_at()->set_nanos(-1);
   screening.clear_status();
-  EXPECT_EQ(
-      daybook::rpc::DetailsOf(Call(*commands_, &Stub::RecordScreeningResult, screening, response))->violations.size(),
-      2u);
+  EXPECT_THAT(
+      daybook::rpc::DetailsOf(Call(*commands_, &Stub::RecordScreeningResult, screening, response))->violations,
+      ElementsAre(Field(&daybook::Violation::pointer, "/status"), Field(&daybook::Violation::pointer, "/checked_at")));
   v1::DeleteBeneficiaryRequest remove;
   remove.set_id(id);
   *remove.mutable_options() = Waiting("");
@@ -487,7 +499,7 @@ TEST_F(GrpcTest, NothingThatARequestSaysIsLogged) {
 
 class PartitionedApiTest : public GrpcTest {
  protected:
-  daybook::app::EngineOptions Options() const override { return {.partitions = 4}; }
+  PartitionedApiTest() { settings_.partitions = 4; }
 };
 
 // The values come from an earlier build. If they change, a retry across an upgrade is refused or executed twice.
@@ -526,8 +538,7 @@ TEST_F(PartitionedApiTest, TokensOperationsAndConflictsWorkInEveryPartition) {
     EXPECT_EQ(Get(path, token).status, 200);
     EXPECT_EQ(Get(path.substr(3), token).status, 200) << "BOS's route";
     EXPECT_EQ(Get(accepted.Header("Operation-Location"), token).status, 200);
-    EXPECT_THAT(Write("DELETE", path, "", {{"If-Match", "\"2\""}}).body,
-                HasSubstr(R"(beneficiary's ETag is now \"1\")"));
+    EXPECT_THAT(Write("DELETE", path, "", {{"If-Match", "\"2\""}}).body, HasSubstr(R"(The ETag is now \"1\")"));
   }
   for (const daybook::LogPlace& end : engine_->LogEnds()) EXPECT_NE(end.position, daybook::Position());
 }

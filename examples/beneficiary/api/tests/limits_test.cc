@@ -3,8 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "beneficiary/api/tests/api_fixture.h"
 #include "daybook/app/internal/access/admission.h"
@@ -16,21 +14,14 @@ namespace {
 class LimitsTest : public ApiTest {
  protected:
   void SetUp() override {
-    ApiTest::SetUp();
-    daybook::app::AdmissionOptions options;
+    daybook::app::AdmissionOptions& options = settings_.edges.admission;
     options.requests_per_second_max = 0.5;
     options.requests_burst = 2;
     options.clock = &clock_;
-    options.on_refused = [this](std::string_view edge, std::string_view reason) {
-      refused_.push_back(std::string(edge).append(" ").append(reason));
-    };
-    api::RestOptions rest;
-    rest.admission = std::make_shared<daybook::app::Admission>(std::move(options));
-    Serve({}, rest);
+    Start();
   }
 
   daybook::testing::FakeClock clock_;
-  std::vector<std::string> refused_;
 };
 
 TEST_F(LimitsTest, WhoAsksTooOftenIsToldWhenToAskAgain) {
@@ -40,16 +31,17 @@ TEST_F(LimitsTest, WhoAsksTooOftenIsToldWhenToAskAgain) {
   EXPECT_EQ(refused.Header("Retry-After"), "2");
   EXPECT_EQ(refused.Header("Content-Type"), "application/problem+json");
   EXPECT_EQ(At(refused.body, "/type"), "\"urn:daybook:problem:rate-limited\"");
-  EXPECT_THAT(refused_, ::testing::ElementsAre("rest RATE_LIMITED"));
+  const auto metrics = daybook::http::testing::Client(running_->admin_port()).Get("/metrics");
+  ASSERT_TRUE(metrics.ok()) << metrics.status();
+  EXPECT_THAT(metrics->body, ::testing::HasSubstr("{edge=\"rest\",reason=\"RATE_LIMITED\"} 1\n"));
   clock_.Advance(absl::Seconds(2));
   EXPECT_EQ(Get(kCollection).status, 200);
 }
 
 TEST_F(LimitsTest, EveryRouteCounts) {
   for (int i = 0; i < 2; ++i) EXPECT_EQ(Get("/openapi.json").status, 200);
-  for (const api::Endpoint& endpoint : api::Endpoints(*service_, {})) {
-    const std::string method(daybook::http::MethodName(endpoint.method));
-    EXPECT_EQ(Send(method, endpoint.path_template, {{"Idempotency-Key", "k"}}).status, 429) << endpoint.path_template;
+  for (const auto& [method, path] : routes_) {
+    EXPECT_EQ(Send(method, path, {{"Idempotency-Key", "k"}}).status, 429) << method << " " << path;
   }
 }
 

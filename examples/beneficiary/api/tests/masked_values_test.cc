@@ -5,18 +5,14 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "beneficiary/api/grpc_api.h"
 #include "beneficiary/api/tests/access_fixture.h"
 #include "beneficiary/api/v1/queries.grpc.pb.h"
-#include "daybook/grpc/internal/server.h"
-#include "daybook/testing/temporary_directory.h"
 
 namespace beneficiary {
 namespace {
@@ -58,38 +54,19 @@ commands::v1::SyncFromBos Row(const std::string& text, const std::string& iban) 
 class MaskedValuesTest : public AccessFixture {
  protected:
   void SetUp() override {
-    Open();
+    compat_instance_ = "uk";
+    ASSERT_NO_FATAL_FAILURE(Start());
     BosHasClient(kClientId);
   }
 
-  void TearDown() override {
-    Close();
-    ApiTest::TearDown();
+  void Rebuild() {
+    Stop();
+    std::filesystem::remove_all(directory_.path() + "/read-models");
+    Restart();
   }
-
-  void Open() {
-    daybook::app::EngineOptions options;
-    options.data_dir = directory_.path();
-    auto engine = BeneficiaryApp().Open(options);
-    ASSERT_TRUE(engine.ok()) << engine.status();
-    engine_ = *std::move(engine);
-    Serve({.compat_instance = "uk"});
-    api_ = std::make_unique<api::GrpcApi>(*service_, api::GrpcOptions());
-    daybook::rpc::ServerOptions server;
-    server.address = "127.0.0.1:0";
-    grpc_ = *daybook::rpc::Server::Start(server, api_->services());
-    queries_ = v1::BeneficiaryQueries::NewStub(
-        ::grpc::CreateChannel(absl::StrCat("127.0.0.1:", grpc_->port()), ::grpc::InsecureChannelCredentials()));
+  void Restart() {
+    ASSERT_NO_FATAL_FAILURE(Start());
     WaitUntilShown(engine_->store().DurableWatermark());
-  }
-  void Close() {
-    client_.reset();
-    server_.reset();
-    grpc_.reset();
-    api_.reset();
-    service_.reset();
-    if (engine_ != nullptr) engine_->Stop(absl::ZeroDuration());
-    engine_.reset();
   }
 
   static std::string List(const std::string& query = "") {
@@ -113,17 +90,18 @@ class MaskedValuesTest : public AccessFixture {
       EXPECT_EQ(reply.status, 200) << target;
       all.push_back(reply.body);
     }
+    const auto queries = v1::BeneficiaryQueries::NewStub(Channel());
     ::grpc::ClientContext of_get;
     v1::GetBeneficiaryRequest get;
     get.set_id(kId);
     v1::Beneficiary one;
-    EXPECT_TRUE(queries_->GetBeneficiary(&of_get, get, &one).ok());
+    EXPECT_TRUE(queries->GetBeneficiary(&of_get, get, &one).ok());
     all.push_back(one.DebugString());
     ::grpc::ClientContext of_list;
     v1::ListBeneficiariesRequest list;
     list.set_client_id(kClientId);
     v1::ListBeneficiariesResponse page;
-    EXPECT_TRUE(queries_->ListBeneficiaries(&of_list, list, &page).ok());
+    EXPECT_TRUE(queries->ListBeneficiaries(&of_list, list, &page).ok());
     EXPECT_EQ(page.beneficiaries_size(), 1);
     all.push_back(page.DebugString());
     all.push_back(engine_->executor<Beneficiary>().Load(kId)->state.DebugString());
@@ -155,11 +133,6 @@ class MaskedValuesTest : public AccessFixture {
     EXPECT_TRUE(IsFound(List(absl::StrCat("?iban=", kMaskedIban))));
     EXPECT_TRUE(IsFound(Compat(absl::StrCat("&iban=", kMaskedIban))));
   }
-
-  daybook::testing::TemporaryDirectory directory_;
-  std::unique_ptr<api::GrpcApi> api_;
-  std::unique_ptr<daybook::rpc::Server> grpc_;
-  std::unique_ptr<v1::BeneficiaryQueries::Stub> queries_;
 };
 
 TEST_F(MaskedValuesTest, NoOlderValueIsServedAfterBosHasMaskedARow) {
@@ -177,13 +150,10 @@ TEST_F(MaskedValuesTest, NoOlderValueIsServedAfterBosHasMaskedARow) {
   EXPECT_EQ(again.status, 200) << "a cache that holds the old one must not be told that it still holds";
   EXPECT_NE(again.Header("ETag"), tag);
 
-  Close();
-  Open();
+  ASSERT_NO_FATAL_FAILURE(Restart());
   ExpectOnlyMasked("after a restart");
 
-  Close();
-  std::filesystem::remove_all(directory_.path() + "/read-models");
-  Open();
+  ASSERT_NO_FATAL_FAILURE(Rebuild());
   ExpectOnlyMasked("after a rebuild");
 }
 
@@ -206,9 +176,7 @@ TEST_F(MaskedValuesTest, AMaskOfBosReplacesWhatWasChangedHere) {
 
   BosSays(Row("masked", kMaskedIban));
   ExpectOnlyMasked("after the masking");
-  Close();
-  std::filesystem::remove_all(directory_.path() + "/read-models");
-  Open();
+  ASSERT_NO_FATAL_FAILURE(Rebuild());
   ExpectOnlyMasked("after a rebuild");
 }
 

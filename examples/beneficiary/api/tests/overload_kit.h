@@ -12,12 +12,10 @@
 
 namespace beneficiary {
 
-// An engine with little room, so that a test can fill it.
-inline daybook::app::EngineOptions LittleRoom() {
-  daybook::app::EngineOptions options;
+// Gives an engine little room, so that a test can fill it.
+inline void LeaveLittleRoom(daybook::app::EngineOptions& options) {
   options.partition.queue_commands_max = 4;
   options.partition.batch_commands_max = 2;
-  return options;
 }
 // More than the queue, the batch being decided, and the batches staged and being committed take.
 inline constexpr int kMoreThanThereIsRoomFor = 40;

@@ -16,14 +16,14 @@ using ::testing::HasSubstr;
 
 class OverloadTest : public ApiTest {
  protected:
-  daybook::app::EngineOptions Options() const override { return LittleRoom(); }
+  void Configure(daybook::app::EngineOptions& options) override { LeaveLittleRoom(options); }
 };
 
 TEST_F(OverloadTest, AFullQueueIs429WithRetryAfterAndWhatWasTakenIsDone) {
   Standstill standstill(*engine_);
   std::vector<std::unique_ptr<daybook::http::testing::Client>> clients;
   for (int i = 0; i < kMoreThanThereIsRoomFor; ++i) {
-    auto& client = clients.emplace_back(std::make_unique<daybook::http::testing::Client>(server_->port()));
+    auto& client = clients.emplace_back(std::make_unique<daybook::http::testing::Client>(running_->http_port()));
     ASSERT_TRUE(client
                     ->SendRaw(absl::StrCat("POST ", kCollection, " HTTP/1.1\r\nHost: x\r\nIdempotency-Key: k", i,
                                            "\r\nContent-Type: application/json\r\nContent-Length: ",

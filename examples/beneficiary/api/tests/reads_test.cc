@@ -5,9 +5,9 @@
 #include <set>
 #include <string>
 
-#include "beneficiary/api/identifiers.h"
 #include "beneficiary/api/tests/api_fixture.h"
 #include "daybook/app/internal/identifiers.h"
+#include "daybook/http/query.h"
 
 namespace beneficiary {
 namespace {
@@ -140,6 +140,20 @@ TEST_F(ReadsTest, AListTakesItsParametersOnceAndKnowsThemAll) {
   EXPECT_EQ(unknown.body, R"({"items":[],"next_cursor":null})");
 }
 
+TEST_F(ReadsTest, ASearchIgnoresCaseAccentsWidthAndTheKindOfApostrophe) {
+  Create(R"({"name":"M\u00fcller & S\u00f6hne","type":"business","aliases":["O\u2019Brien Ltd"]})");
+  const auto finds = [&](const std::string& query) {
+    const Reply reply = Get(absl::StrCat(kCollection, "?q=", daybook::http::PercentEncode(query)));
+    EXPECT_EQ(reply.status, 200) << query << reply.body;
+    return At(reply.body, "/items/0/id") != "(absent)";
+  };
+  for (const std::string query : {"M\u00DCLLER", "Mu\u0308ller", "muller & so", "m\u00FCller &", "\uFF2D\u00FC\uFF4C",
+                                  "o'brien", "O\u2019B", "o'", "o\u2018brien l"}) {
+    EXPECT_TRUE(finds(query)) << query;
+  }
+  for (const std::string query : {"s\u00F6hne", "uller", "brien", "muller s", "&"}) EXPECT_FALSE(finds(query)) << query;
+}
+
 TEST_F(ReadsTest, RequirementsAreTold) {
   const Reply reply = Get("/v1/beneficiary-requirements?bank_country=ES&currency=EUR&type=business");
   ASSERT_EQ(reply.status, 200) << reply.body;
@@ -163,7 +177,7 @@ TEST_F(ReadsTest, ValidationOfASoundBeneficiaryHasNoWarnings) {
 TEST_F(ReadsTest, TheDocumentDescribesExactlyTheRoutes) {
   const Reply reply = Get("/openapi.json");
   ASSERT_EQ(reply.status, 200);
-  std::set<std::string> documented;
+  std::set<std::string> documented = {"GET /openapi.json"};  // it does not list itself
   const boost::json::value document = Parse(reply.body);
   for (const auto& path : document.at("paths").as_object()) {
     for (const auto& method : path.value().as_object()) {
@@ -173,9 +187,7 @@ TEST_F(ReadsTest, TheDocumentDescribesExactlyTheRoutes) {
     }
   }
   std::set<std::string> served;
-  for (const api::Endpoint& endpoint : api::Endpoints(*service_, {})) {
-    served.insert(absl::StrCat(std::string(daybook::http::MethodName(endpoint.method)), " ", endpoint.path_template));
-  }
+  for (const auto& [method, path] : routes_) served.insert(absl::StrCat(method, " ", path));
   EXPECT_EQ(documented, served);
 }
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "beneficiary/api/identifiers.h"
+#include "absl/strings/ascii.h"
 #include "beneficiary/api/tests/api_fixture.h"
 #include "beneficiary/domain/identity.h"
 #include "daybook/app/internal/identifiers.h"
@@ -284,6 +284,32 @@ TEST_F(WritesTest, DeleteIsSoftRepeatableAndUndone) {
   EXPECT_EQ(At(restored.body, "/status"), "\"active\"");
 }
 
+TEST_F(WritesTest, OnlyADeletedBeneficiaryIsErased) {
+  const std::string path = Create();
+  EXPECT_EQ(ProblemOf(Write("POST", path + ":erase")), "409 not-removed");
+  ASSERT_EQ(Write("DELETE", path).status, 204);
+  const Reply erased = Write("POST", path + ":erase");
+  EXPECT_EQ(erased.status, 204) << erased.body;
+  EXPECT_EQ(Get(path).status, 404);
+  EXPECT_EQ(At(Get(std::string(kCollection) + "?status=deleted").body, "/items"), "[]");
+  EXPECT_EQ(Write("POST", path + ":restore").status, 404);
+  EXPECT_EQ(Write("POST", path + ":erase").status, 204);
+  EXPECT_EQ(ProblemOf(Write("POST", "/v1/beneficiaries/157402e8-078d-5764-bea8-198235e56fd6:erase")),
+            "404 not-registered");
+}
+
+TEST_F(WritesTest, UpperCaseIdsNameTheSameBeneficiaryAndAccount) {
+  const std::string path = Create();
+  const std::string account = At(Get(path).body, "/bank_accounts/0/id").substr(1, 36);
+  const std::string upper = absl::StrCat("/v1/beneficiaries/", absl::AsciiStrToUpper(path.substr(18)));
+  const std::string upper_account = absl::StrCat(upper, "/bank-accounts/", absl::AsciiStrToUpper(account));
+  const Reply patched = Write("PATCH", upper_account, R"({"account_holder":"Other"})", {{"If-Match", "*"}});
+  ASSERT_EQ(patched.status, 200) << patched.body;
+  EXPECT_EQ(patched.body, Get(path).body);
+  EXPECT_EQ(At(Get(upper_account).body, "/account_holder"), "\"Other\"");
+  EXPECT_EQ(At(Send("DELETE", upper).body, "/resource"), absl::StrCat("\"", path, "\""));
+}
+
 TEST_F(WritesTest, AliasesArePutAndDeleted) {
   const std::string path = Create();
   const Reply put = Write("PUT", path + "/aliases/new%20one");
@@ -351,8 +377,8 @@ TEST_F(WritesTest, WhatIsNotThereIs404) {
 
 TEST_F(WritesTest, PreferIsDoneAsFarAsItCanBeAndTheAnswerSaysHowFar) {
   const std::pair<std::string, std::string> kPreferences[] = {
-      {"wait=10, models=\"list.v1\"", "wait=10, models=\"list.v1\""},
-      {"wait=10, models=\"nope.v1 list.v1\"", "wait=10"},
+      {"wait=10, models=\"directory.v1\"", "wait=10, models=\"directory.v1\""},
+      {"wait=10, models=\"nope.v1 directory.v1\"", "wait=10"},
       {"wait=120", "wait=60"},
       {"respond-async, wait=90", "wait=60"},
       {"handling=lenient; wait=10", "wait=10"}};
@@ -380,7 +406,7 @@ TEST_F(WritesTest, WhatIsCommittedButNotShownSaysWhichReadModelsArePending) {
   EXPECT_EQ(At(accepted.body, "/status"), "\"succeeded\"");
   const Reply operation = Get(accepted.Header("Operation-Location"));
   EXPECT_EQ(At(operation.body, "/status"), "\"succeeded\"");
-  for (const std::string model : {"list.v2", "detail.v2", "compat.v2"}) {
+  for (const std::string model : {"directory.v1", "compat.v2"}) {
     EXPECT_THAT(At(operation.body, "/pending"), HasSubstr(model));
   }
 }

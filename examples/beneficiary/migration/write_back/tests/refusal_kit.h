@@ -1,5 +1,5 @@
-#ifndef BENEFICIARY_API_TESTS_REFUSAL_KIT_H_
-#define BENEFICIARY_API_TESTS_REFUSAL_KIT_H_
+#ifndef BENEFICIARY_MIGRATION_WRITE_BACK_TESTS_REFUSAL_KIT_H_
+#define BENEFICIARY_MIGRATION_WRITE_BACK_TESTS_REFUSAL_KIT_H_
 
 #include <gtest/gtest.h>
 
@@ -46,4 +46,4 @@ inline void StoreWriteBack(daybook::app::Engine& engine, const std::string& bene
 
 }  // namespace beneficiary
 
-#endif  // BENEFICIARY_API_TESTS_REFUSAL_KIT_H_
+#endif  // BENEFICIARY_MIGRATION_WRITE_BACK_TESTS_REFUSAL_KIT_H_

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "beneficiary/api/tests/api_fixture.h"
 #include "beneficiary/domain/identity.h"
+#include "beneficiary/migration/compat/bos_api.h"
 #include "beneficiary/migration/merge/bos_ids.h"
 #include "beneficiary/migration/merge/client.h"
 #include "daybook/base/uuid_source.h"
@@ -23,10 +24,7 @@ constexpr char kAccount[] =
 // BOS's own API, as its callers use it.
 class CompatWritesTest : public ApiTest {
  protected:
-  void SetUp() override {
-    ApiTest::SetUp();
-    Serve({.compat_instance = "uk"});
-  }
+  CompatWritesTest() { compat_instance_ = "uk"; }
 
   // As if BOS had just sent this beneficiary. `stream`: its id, if it was created here.
   void Sync(const std::string& key, commands::v1::SyncFromBos command, std::string stream = "") {
@@ -141,7 +139,6 @@ TEST_F(CompatWritesTest, ClientsAreListedPageByPage) {
 }
 
 TEST_F(CompatWritesTest, ReadsWaitForTheConsistencyToken) {
-  Serve({.compat_instance = "uk"}, {.freshness_wait = absl::Milliseconds(1)});
   Sync("1234", Acme());
   const std::string future =
       engine_->history().TokenOf("beneficiary", {daybook::PartitionId(), daybook::Position(99)}).Encode();
@@ -155,8 +152,11 @@ TEST_F(CompatWritesTest, ReadsWaitForTheConsistencyToken) {
 TEST_F(CompatWritesTest, AReplicaThatLacksAWriteDoesNotReturnTheOlderState) {
   Sync("1234", Acme());
   const auto caller = daybook::app::Caller::Unlimited();
-  EXPECT_TRUE(service_->GetAsBos(caller, "1234", daybook::Revision(1)).ok());
-  EXPECT_FALSE(service_->GetAsBos(caller, "1234", daybook::Revision(99)).ok());
+  const compat::BosApi api({engine_->models(), engine_, nullptr, &engine_->history()},
+                           *engine_->models().Model(CompatProjection::kName), "uk");
+  ASSERT_TRUE(daybook::testing::Eventually([&] { return Get("/beneficiaries/1234").status == 200; }));
+  EXPECT_TRUE(api.Show(caller, "1234", daybook::Revision(1)).ok());
+  EXPECT_FALSE(api.Show(caller, "1234", daybook::Revision(99)).ok());
 }
 
 }  // namespace

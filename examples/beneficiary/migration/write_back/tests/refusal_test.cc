@@ -13,8 +13,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/synchronization/notification.h"
 #include "beneficiary/api/tests/access_fixture.h"
-#include "beneficiary/api/tests/refusal_kit.h"
-#include "daybook/base/reason.h"
+#include "beneficiary/migration/write_back/refusal_reader.h"
+#include "beneficiary/migration/write_back/tests/refusal_kit.h"
+#include "daybook/app/internal/identifiers.h"
+#include "daybook/app/pipeline.h"
 #include "daybook/base/status.h"
 #include "daybook/runtime/internal/forwarding_partition.h"
 
@@ -33,11 +35,7 @@ std::string RefusalOf(const std::string& id) { return "/v1/beneficiaries/" + id 
 
 class RefusalTest : public ApiTest {
  protected:
-  app::EngineOptions Options() const override {
-    app::EngineOptions options;
-    options.partitions = 3;
-    return options;
-  }
+  RefusalTest() { settings_.partitions = 3; }
 };
 
 TEST_F(RefusalTest, IsShownWhileItWaitsAndLeavesTheBeneficiaryAsItIs) {
@@ -72,16 +70,19 @@ TEST_F(RefusalTest, AStateThatCannotBeReadIsAnError) {
   EXPECT_EQ(Get(RefusalOf(id)).status, 500);
 }
 
-TEST_F(RefusalTest, IsNotServedByAQueryServiceWithOrWithoutWrites) {
+TEST_F(RefusalTest, IsNotServedByAQueryService) {
   const std::string id = IdOf(Create());
-  for (app::Engine* const engine : std::vector<app::Engine*>{engine_.get(), nullptr}) {
-    absl::Status status;
-    Service({engine_->models(), engine, nullptr, &engine_->history()}, {})
-        .FindRefusal(app::Caller::Unlimited("test"), id, {}, absl::ZeroDuration(),
-                     [&](const Found& found) { status = found.status(); });
-    EXPECT_EQ(status.code(), absl::StatusCode::kUnimplemented);
-    EXPECT_EQ(daybook::ReasonOf(status), "NOT_SERVED_HERE");
-  }
+  is_query_service_ = true;
+  ASSERT_NO_FATAL_FAILURE(Start());
+  EXPECT_EQ(ProblemOf(Get(RefusalOf(id))), "501 not-served-here");
+}
+
+TEST_F(RefusalTest, ABeneficiaryThatWriteBackHasBegunToSendIsNotErased) {
+  const std::string path = Create();
+  ASSERT_EQ(Write("DELETE", path).status, 204);
+  StoreWriteBack(*engine_, IdOf(path), "");
+  ASSERT_NO_FATAL_FAILURE(Start());
+  EXPECT_EQ(ProblemOf(Write("POST", path + ":erase")), "409 kept-by-bos");
 }
 
 using RefusalAccessTest = AccessFixture;
@@ -131,10 +132,8 @@ class LaggingLog final : public app::SharedLog, public runtime::SharedPartition,
 
 class RefusalInAClusterTest : public ApiTest {
  protected:
-  app::EngineOptions Options() const override {
-    app::EngineOptions options;
+  void Configure(app::EngineOptions& options) override {
     options.shared_log = std::make_shared<LaggingLog>(is_behind_);
-    return options;
   }
 
   const std::shared_ptr<std::atomic<bool>> is_behind_ = std::make_shared<std::atomic<bool>>(false);
@@ -142,9 +141,6 @@ class RefusalInAClusterTest : public ApiTest {
 
 TEST_F(RefusalInAClusterTest, ACopyThatStaysBehindIs503) {
   const std::string id = IdOf(Create());
-  api::RestOptions hasty;
-  hasty.freshness_wait = absl::Milliseconds(10);
-  Serve({}, hasty);
   *is_behind_ = true;
   const Reply reply = Get(RefusalOf(id));
   EXPECT_EQ(reply.status, 503);
@@ -157,7 +153,8 @@ TEST_F(RefusalInAClusterTest, ACopyThatCatchesUpShowsWhatItLacked) {
   *is_behind_ = true;
   Found found;
   absl::Notification answered;
-  service_->FindRefusal(app::Caller::Unlimited("test"), id, {}, absl::Seconds(30), [&](Found answer) {
+  write_back::RefusalReader reader(*engine_);
+  reader.Find(id, absl::Seconds(30), [&](Found answer) {
     found = std::move(answer);
     answered.Notify();
   });
@@ -176,11 +173,12 @@ TEST_F(OperationInAClusterTest, AReplicaWaitsForTheTokenBeforeItReportsAnUnknown
       engine_->history().TokenOf("beneficiary", {daybook::PartitionId(), daybook::Position(1)}).Encode();
   EXPECT_EQ(Get("/v1/operations/0-" + id.ToString()).status, 404);
   absl::Notification answered;
-  service_->pipeline().FindOperation(app::Caller::Unlimited(), "0-" + id.ToString(), {token}, absl::Seconds(30),
-                                     [&](const absl::StatusOr<app::WriteResult>& found) {
-                                       EXPECT_TRUE(found.ok()) << found.status();
-                                       answered.Notify();
-                                     });
+  const app::Pipeline pipeline({engine_->models(), engine_, nullptr, &engine_->history()}, {.service = "beneficiary"});
+  pipeline.FindOperation(app::Caller::Unlimited(), "0-" + id.ToString(), {token}, absl::Seconds(30),
+                         [&](const absl::StatusOr<app::WriteResult>& found) {
+                           EXPECT_TRUE(found.ok()) << found.status();
+                           answered.Notify();
+                         });
   Create();
   answered.WaitForNotification();
 }

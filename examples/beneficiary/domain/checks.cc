@@ -1,9 +1,8 @@
 #include "beneficiary/domain/checks.h"
 
 #include <algorithm>
-#include <cstdint>
+#include <array>
 #include <iterator>
-#include <optional>
 
 #include "beneficiary/domain/internal/rules.h"
 
@@ -23,7 +22,7 @@ bool All(std::string_view text, Predicate predicate) {
 
 bool AreDigits(std::string_view text, std::size_t count) { return text.size() == count && All(text, IsDigit); }
 
-// Sum of digits weighted 3, 7, 1, 3, 7, 1 …; only its last digit matters, so each product is cut to one.
+// Adds the digits with the repeating weights 3, 7 and 1. Only the last digit of the result is meaningful.
 int WeightedSum(std::string_view digits) {
   static constexpr int kWeights[] = {3, 7, 1};
   int sum = 0;
@@ -48,6 +47,12 @@ bool HasStructure(std::string_view text, std::string_view bban) {
   return true;
 }
 
+// Returns the position of the decimal separator, which is the last dot or comma unless that character occurs twice.
+std::size_t FindDecimalSeparator(std::string_view number) {
+  const std::size_t last = number.find_last_of(".,");
+  return last != std::string_view::npos && number.find(number[last]) == last ? last : std::string_view::npos;
+}
+
 bool IsDomainLabel(std::string_view label) {
   return !label.empty() && label.size() <= 63 && label.front() != '-' && label.back() != '-' && All(label, [](char c) {
     return IsDigit(c) || IsUpper(c) || IsLower(c) || c == '-' || static_cast<unsigned char>(c) >= 0x80;
@@ -63,9 +68,9 @@ bool IsLocalPart(std::string_view local) {
   });
 }
 
-// One step of a pattern: a set of characters and how often it occurs.
+// A step of a pattern is a set of characters, with the number of times that it may occur.
 struct PatternStep {
-  std::string_view set;  // what stands between the brackets, or "\d", or one literal
+  std::string_view set;  // This is the content of a character class, "\d" or one literal.
   bool is_class = false;
   std::size_t min = 1;
   std::size_t max = 1;
@@ -96,7 +101,7 @@ std::optional<std::size_t> TakeNumber(std::string_view& rest) {
   return value;
 }
 
-// "{n}" or "{n,m}" at the start of `rest`, if there is one. False if it is broken.
+// Consumes "{n}" or "{n,m}" if `rest` starts with it. Returns false if it is malformed.
 bool TakeCount(std::string_view& rest, PatternStep& step) {
   if (!rest.starts_with('{')) return true;
   rest.remove_prefix(1);
@@ -114,7 +119,7 @@ bool TakeCount(std::string_view& rest, PatternStep& step) {
   return true;
 }
 
-// Takes one step off the pattern; nullopt if the pattern uses what this dialect does not have.
+// Consumes one step of the pattern. Returns nullopt for unsupported syntax.
 std::optional<PatternStep> TakeStep(std::string_view& rest) {
   PatternStep step;
   std::size_t size = 1;
@@ -161,7 +166,7 @@ IbanFault CheckIban(std::string_view text) {
   if (bban.empty()) return IbanFault::kCountry;
   if (text.size() != internal::IbanLengthOf(bban)) return IbanFault::kLength;
   if (!HasStructure(text.substr(4), bban)) return IbanFault::kStructure;
-  // Check digits are 98 minus a remainder of 0 to 96. 00, 01 and 99 can pass the sum below, but are never issued.
+  // Check digits are 98 minus a remainder of 0 to 96. The values 00, 01 and 99 can pass the sum, but are never issued.
   const std::string_view digits = text.substr(2, 2);
   if (digits < "02" || digits > "98") return IbanFault::kChecksum;
   if (Mod97(text.substr(0, 4), Mod97(text.substr(4), 0)) != 1) return IbanFault::kChecksum;
@@ -190,12 +195,31 @@ bool IsClabe(std::string_view text) {
   return (10 - WeightedSum(text.substr(0, 17)) % 10) % 10 == text[17] - '0';
 }
 
-bool IsSortCode(std::string_view text) { return AreDigits(text, 6); }
-bool IsBsb(std::string_view text) { return AreDigits(text, 6); }
-bool IsTransit(std::string_view text) { return AreDigits(text, 9); }
+bool IsUnissued(std::string_view kind, std::string_view code) {
+  if (kind == "transit") return code[0] != '0' || code.starts_with("0000");
+  if (kind == "clabe") return code.starts_with("000");
+  if (code.find_first_not_of('0') == std::string_view::npos) return true;
+  if (kind != "aba") return false;
+  const std::string_view prefix = code.substr(0, 2);
+  return !(prefix <= "12" || (prefix >= "21" && prefix <= "32") || (prefix >= "61" && prefix <= "72") ||
+           prefix == "80");
+}
 
-bool IsIfsc(std::string_view text) {
-  return text.size() == 11 && All(text.substr(0, 4), IsUpper) && text[4] == '0' && All(text.substr(5), IsUpperOrDigit);
+NumberForm NumberFormOf(std::string_view text) {
+  if (text.starts_with('-') || text.starts_with('+')) text.remove_prefix(1);
+  const std::string_view mantissa = text.substr(0, text.find_first_not_of("0123456789.,' "));
+  if (std::ranges::none_of(mantissa, IsDigit)) return NumberForm::kNone;
+  const std::size_t point = FindDecimalSeparator(mantissa);
+  const std::string_view fraction = point == std::string_view::npos ? "" : mantissa.substr(point + 1);
+  const std::string_view rest = text.substr(mantissa.size());
+  if (rest.empty()) {
+    if (fraction.empty() || !All(fraction, IsDigit)) return NumberForm::kNone;
+    return fraction == "0" ? NumberForm::kSpreadsheet : NumberForm::kFraction;
+  }
+  // Account numbers may contain the letter E, so "12345E678" and "12E-34" are not taken for exponents.
+  const bool is_scientific = point != std::string_view::npos || mantissa.size() == 1 || rest.contains('+');
+  return is_scientific && MatchesPattern("^[Ee][+-]{0,1}\\d{1,3}$", rest) ? NumberForm::kSpreadsheet
+                                                                          : NumberForm::kNone;
 }
 
 bool IsEmailAddress(std::string_view text) {
@@ -211,37 +235,37 @@ bool IsEmailAddress(std::string_view text) {
   }
 }
 
-bool HasControlCharacters(std::string_view text) {
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto byte = static_cast<unsigned char>(text[i]);
-    if (byte < 0x20 || byte == 0x7F) return true;
-    const std::string_view rest = text.substr(i);
-    if (byte == 0xC2 && rest.size() > 1 && static_cast<unsigned char>(rest[1]) < 0xA0) return true;  // U+0080 to 9F
-    if (byte != 0xE2 || rest.size() < 3) continue;
-    const auto last = static_cast<unsigned char>(rest[2]);
-    if (rest[1] == '\x80' && last >= 0xA8 && last <= 0xAE) return true;  // U+2028 to 202E
-    if (rest[1] == '\x81' && last >= 0xA6 && last <= 0xA9) return true;  // U+2066 to 2069
-  }
-  return false;
+bool IsSwiftX(std::string_view text) {
+  static constexpr auto kAllowed = [] {
+    std::array<bool, 256> allowed = {};
+    for (char c = ' '; c <= 'z'; ++c) {
+      allowed[static_cast<unsigned char>(c)] =
+          IsUpperOrDigit(c) || IsLower(c) || std::string_view("/-?:().,'+ ").contains(c);
+    }
+    return allowed;
+  }();
+  return All(text, [](char c) { return kAllowed[static_cast<unsigned char>(c)]; });
 }
 
-bool IsSwiftX(std::string_view text) {
-  static constexpr std::string_view kOthers = "/-?:().,'+ ";
-  return All(
-      text, [](char c) { return IsDigit(c) || IsUpper(c) || IsLower(c) || kOthers.find(c) != std::string_view::npos; });
+bool IsPrintableAscii(std::string_view text) {
+  return All(text, [](char c) { return c >= ' ' && c <= '~'; });
+}
+
+bool IsPlainCode(std::string_view text) {
+  return All(text, [](char c) { return IsUpperOrDigit(c); });
 }
 
 bool IsCountryCode(std::string_view text) {
   return std::binary_search(std::begin(internal::kCountries), std::end(internal::kCountries), text);
 }
 
-bool HasCurrencyShape(std::string_view text) { return text.size() == 3 && All(text, IsUpper); }
+std::optional<int> MinorUnitsOf(std::string_view currency) {
+  const auto* const found = std::ranges::lower_bound(internal::kCurrencies, currency, {}, &internal::Currency::code);
+  if (found == std::end(internal::kCurrencies) || found->code != currency) return std::nullopt;
+  return found->minor_units;
+}
 
 bool IsClientId(std::string_view text) { return text.starts_with("EBPCLI") && AreDigits(text.substr(6), 6); }
-
-bool IsBlank(std::string_view text) {
-  return All(text, [](char c) { return c == ' ' || (c >= '\t' && c <= '\r'); });
-}
 
 std::size_t CountCharacters(std::string_view text) {
   return static_cast<std::size_t>(

@@ -3,82 +3,82 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
-namespace beneficiary {
-
-// Checks of single values, by the public rules of each scheme.
+// These functions check single values against the public rules of each scheme.
 //
 //   CheckIban("ES9121000418450200051332") == IbanFault::kNone
 //
-// Thread safety: pure functions. Every text is taken as it is: no blanks are dropped, no case is folded; typed_text.h
-// does that before.
+// They take each value as it is, so normalise it first with typed_text.h.
+// Thread safety: all functions are pure.
+namespace beneficiary {
 
 enum class IbanFault {
   kNone,
-  kFormat,     // not two letters, two digits and up to 30 letters and digits, upper case
-  kCountry,    // the registry has no IBAN of this country
-  kLength,     // not as long as this country's are
-  kStructure,  // a letter where this country's IBANs have a digit, or the reverse
-  kChecksum,   // ISO 7064 mod 97 is not 1, or check digits other than 02 to 98
+  kFormat,     // The value is not two capitals, two digits and up to 30 capitals and digits.
+  kCountry,    // The IBAN registry does not list the country.
+  kLength,     // The country's IBANs have another length.
+  kStructure,  // There is a letter where the country's IBANs have a digit, or the reverse.
+  kChecksum,   // The check digits are wrong according to ISO 7064.
 };
 
-// Structure, country and length by the IBAN registry, and the check digits.
 IbanFault CheckIban(std::string_view text);
 
-// Whether an account at a bank in `bank_country` can have this IBAN: its own country, or one whose IBANs serve it too
-// (GB for Jersey). Precondition: CheckIban gave kNone.
+// Returns whether a bank in `bank_country` issues this valid IBAN. Banks in Jersey, for example, issue British IBANs.
 bool IbanIsOfCountry(std::string_view iban, std::string_view bank_country);
 
-// The form of ISO 9362: ^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}([A-Z0-9]{3})?$
+// Returns whether the text has the form of ISO 9362: ^[A-Z0-9]{4}[A-Z]{2}[A-Z0-9]{2}([A-Z0-9]{3})?$
 bool IsBic(std::string_view text);
 
-// The two letters in the middle. Precondition: IsBic.
+// Returns the country code of a well-formed BIC.
 std::string_view CountryOfBic(std::string_view bic);
 
-// Nine digits, of which 3-7-1 weighted sums are a multiple of ten.
+// These verify the length and the check digit of a US routing number and of a Mexican CLABE.
 bool IsAba(std::string_view text);
-
-// Eighteen digits, of which the last one checks the others with weights 3-7-1.
 bool IsClabe(std::string_view text);
 
-// ^\d{6}$, ^\d{6}$, ^\d{9}$, ^[A-Z]{4}0[A-Z0-9]{6}$
-bool IsSortCode(std::string_view text);
-bool IsBsb(std::string_view text);
-bool IsTransit(std::string_view text);
-bool IsIfsc(std::string_view text);
+// Returns whether a well-formed code of this kind, such as "aba", lies in a range that is never assigned to a bank.
+bool IsUnissued(std::string_view kind, std::string_view code);
 
-// One address of ASCII local part and domain (labels may hold other letters), with a dot in the domain.
+enum class NumberForm {
+  kNone,         // The text is not a decimal number. "60.16.13" is an example.
+  kFraction,     // The text has one decimal separator, as in "12345.67". Some banks write account numbers like this.
+  kSpreadsheet,  // The text has the fraction ".0" or an exponent, as in "1,23E+11". Digits may have been lost.
+};
+
+NumberForm NumberFormOf(std::string_view text);
+
+// Returns whether the text is one address with an ASCII local part and a domain that contains a dot.
 bool IsEmailAddress(std::string_view text);
 
-// Whether the text has line breaks or other control characters, including those that change the text direction.
-bool HasControlCharacters(std::string_view text);
-
-// Only a-z A-Z 0-9 / - ? : ( ) . , ' + and blank.
+// Returns whether the text contains only a-z, A-Z, 0-9, spaces and / - ? : ( ) . , ' +
 bool IsSwiftX(std::string_view text);
 
-// ISO 3166-1 alpha-2 in use, and XK.
+bool IsPrintableAscii(std::string_view text);
+
+// Returns whether the text contains only A-Z and 0-9, in which case normalising does not change it.
+bool IsPlainCode(std::string_view text);
+
+// Returns whether the text is a current ISO 3166-1 alpha-2 code, or XK for Kosovo.
 bool IsCountryCode(std::string_view text);
 
-// The times that every RFC 3339 reader understands, in microseconds since 1970: the years 1 to 9999.
+// Returns the number of decimals of a current ISO 4217 currency or a market code such as CNH, and otherwise nullopt.
+std::optional<int> MinorUnitsOf(std::string_view currency);
+
+// Every RFC 3339 parser understands the years 1 to 9999. These are their limits, in microseconds since 1970.
 inline constexpr std::int64_t kFirstTime = -62'135'596'800'000'000;
 inline constexpr std::int64_t kLastTime = 253'402'300'799'999'999;
 constexpr bool IsTimeForReaders(std::int64_t micros) { return micros >= kFirstTime && micros <= kLastTime; }
 
-// ISO 4217 shape: ^[A-Z]{3}$
-bool HasCurrencyShape(std::string_view text);
-
-// "EBPCLI" and six digits.
+// Returns whether the text is "EBPCLI" followed by six digits.
 bool IsClientId(std::string_view text);
 
-// Nothing, or white space only.
-bool IsBlank(std::string_view text);
-
-// Characters (code points) of UTF-8 text, as varchar(n) counts them.
+// Counts the code points of UTF-8 text, as varchar(n) does.
 std::size_t CountCharacters(std::string_view text);
 
-// Whether the whole text matches a pattern of literals, \d, [classes with ranges], and {n} or {n,m} behind them,
-// between ^ and $. Anything else in a pattern matches nothing.
+// Returns whether the whole text matches the pattern. Between ^ and $, a pattern may contain literals, \d and character
+// classes, each optionally followed by {n} or {n,m}. A pattern with any other syntax matches nothing.
 bool MatchesPattern(std::string_view pattern, std::string_view text);
 
 }  // namespace beneficiary

@@ -17,7 +17,6 @@
 #include "beneficiary/domain/internal/lists.h"
 #include "beneficiary/domain/internal/normalise.h"
 #include "beneficiary/domain/screening_rules.h"
-#include "beneficiary/domain/typed_text.h"
 #include "beneficiary/domain/validation.h"
 #include "daybook/codec/copy_fields.h"
 
@@ -100,8 +99,8 @@ types::v1::BankAccount CreatedAccount(const types::v1::BankAccount& wanted, type
   return out;
 }
 
-// The list keeps the order in which it was sent. Captured addresses come first, by their legacy ids, so an address keeps
-// that id only while the list still has this order.
+// The list keeps the order in which it was sent. Captured addresses come first, by their legacy ids, so an address
+// keeps that id only while the list still has this order.
 events::v1::EmailAddressesChanged EmailsFrom(const State& s, const commands::v1::EmailList& list,
                                              const Context& context) {
   auto out = At<events::v1::EmailAddressesChanged>(context);
@@ -111,7 +110,7 @@ events::v1::EmailAddressesChanged EmailsFrom(const State& s, const commands::v1:
   for (const std::string& text : list.email_addresses()) {
     types::v1::Email* email = out.add_emails();
     const bool is_known = std::any_of(known.begin(), known.end(), [&](const auto& e) { return e.email() == text; });
-    email->set_email(is_known ? text : std::string(TrimBlanks(text)));
+    email->set_email(is_known ? text : internal::NormaliseText(internal::kEmailRule.kind, text));
     if (!all_legacy_so_far) continue;
     const auto it = std::find_if(next, known.end(), [&](const types::v1::Email& e) { return e.email() == text; });
     if (it == known.end() || it->legacy_id().empty()) {
@@ -172,7 +171,9 @@ std::optional<Event> AmendRegulatory(const State& s, const commands::v1::Regulat
 
 void AmendAliases(const State& s, const commands::v1::AliasList& list, const Context& context,
                   std::vector<Event>& out) {
-  const std::unordered_set<std::string_view> wanted(list.aliases().begin(), list.aliases().end());
+  std::vector<std::string> aliases;
+  for (const std::string& alias : list.aliases()) aliases.push_back(internal::NormaliseAlias(s, alias));
+  const std::unordered_set<std::string_view> wanted(aliases.begin(), aliases.end());
   std::unordered_set<std::string_view> known;
   for (const types::v1::Alias& alias : s.aliases()) {
     known.insert(alias.alias());
@@ -181,7 +182,7 @@ void AmendAliases(const State& s, const commands::v1::AliasList& list, const Con
     *e.mutable_alias() = alias;
     out.emplace_back(std::move(e));
   }
-  for (const std::string& alias : list.aliases()) {
+  for (const std::string& alias : aliases) {
     if (!known.insert(alias).second) continue;
     auto e = At<events::v1::AliasAdded>(context);
     e.mutable_alias()->set_alias(alias);
@@ -257,11 +258,14 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::RegisterBenefic
     *e.mutable_address() = c.address();
     internal::Normalise(types::v1::Address(), *e.mutable_address());
   }
-  std::unordered_set<std::string_view> known;
-  for (const std::string& alias : c.aliases()) {
+  std::unordered_set<std::string> known;
+  for (const std::string& typed : c.aliases()) {
+    const std::string alias = internal::NormaliseText(internal::kAliasRule.kind, typed);
     if (known.insert(alias).second) e.add_aliases()->set_alias(alias);
   }
-  for (const std::string& email : c.email_addresses()) e.add_emails()->set_email(std::string(TrimBlanks(email)));
+  for (const std::string& email : c.email_addresses()) {
+    e.add_emails()->set_email(internal::NormaliseText(internal::kEmailRule.kind, email));
+  }
   int last_default = -1;
   for (int i = 0; i < c.bank_accounts_size(); ++i) {
     if (c.bank_accounts(i).is_default()) last_default = i;
@@ -313,11 +317,12 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::AmendBeneficiar
 
 Decision Beneficiary::Decide(const State& s, const commands::v1::AddAlias& c, const Context& context) {
   if (auto refused = RefuseWrite(s)) return *refused;
+  const std::string alias = internal::NormaliseAlias(s, c.alias());
   const bool known = std::any_of(s.aliases().begin(), s.aliases().end(),
-                                 [&](const types::v1::Alias& other) { return other.alias() == c.alias(); });
+                                 [&](const types::v1::Alias& other) { return other.alias() == alias; });
   if (known) return Unchanged{};
   auto e = At<events::v1::AliasAdded>(context);
-  e.mutable_alias()->set_alias(c.alias());
+  e.mutable_alias()->set_alias(alias);
   std::vector<Event> out;
   out.emplace_back(std::move(e));
   State aliases;  // their rules need nothing else, and there can be thousands of accounts
@@ -328,9 +333,10 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::AddAlias& c, co
 
 Decision Beneficiary::Decide(const State& s, const commands::v1::RemoveAlias& c, const Context& context) {
   if (auto refused = RefuseWrite(s)) return *refused;
+  const std::string unwanted = internal::NormaliseAlias(s, c.alias());
   std::vector<Event> out;
   for (const types::v1::Alias& alias : s.aliases()) {
-    if (alias.alias() != c.alias()) continue;
+    if (alias.alias() != unwanted) continue;
     auto e = At<events::v1::AliasRemoved>(context);
     *e.mutable_alias() = alias;
     out.emplace_back(std::move(e));

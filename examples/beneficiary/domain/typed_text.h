@@ -1,37 +1,50 @@
 #ifndef BENEFICIARY_DOMAIN_TYPED_TEXT_H_
 #define BENEFICIARY_DOMAIN_TYPED_TEXT_H_
 
+#include <optional>
 #include <string>
 #include <string_view>
 
-namespace beneficiary {
-
-// Turns codes as people type them into the one form that is stored and compared.
+// These functions turn UTF-8 text, as people type or paste it, into the form that is stored and compared.
 //
 //   NormaliseIban("IBAN es91 2100 0418 4502 0005 1332") == "ES9121000418450200051332"
 //
-// Thread safety: pure functions of UTF-8 text.
+// They share one definition of invisible characters: Unicode's default ignorable code points. A joiner or variation
+// selector after a non-Latin character is part of the spelling, so free text keeps it.
+// Thread safety: all functions are pure.
+namespace beneficiary {
 
-// Removes white space, dashes, dots and invisible characters; turns a-z into upper case, and full-width letters and the
-// digits of other scripts into ASCII. Everything else stays, so that the checks can refuse it.
+// Removes white space and invisible characters from both ends. A text is blank if nothing remains.
+std::string_view TrimBlanks(std::string_view text);
+inline bool IsBlank(std::string_view text) { return TrimBlanks(text).empty(); }
+
+// Removes the invisible characters from free text, such as a name. It also trims the text, unless only ordinary spaces
+// surround it.
+std::string CleanText(std::string_view text);
+
+// Trims an identifier and removes its invisible characters. Other digits, spaces, dashes and full-width characters
+// become their ASCII equivalents. Case and separators are kept.
+std::string CleanIdentifier(std::string_view text);
+
+// Cleans a code as an identifier, converts it to upper case and removes white space, dashes and dots. A decimal number
+// keeps its point and its signs, because it would otherwise become a different number.
 std::string NormaliseCode(std::string_view text);
 
-// The same, without the word IBAN in front.
+// Normalises a code, and removes the word IBAN from its start.
 std::string NormaliseIban(std::string_view text);
 
-// Whether NormaliseIban(text) is `normal`, which is not empty. Made for scans: copies nothing unless `text` begins like
-// `normal` and has separators in it.
-bool IsSameIban(std::string_view text, std::string_view normal);
+// Returns the first line break, tab or other control character.
+std::optional<char32_t> FindControlCharacter(std::string_view text);
 
-// False for nearly every IBAN that is not the same, from its last character alone: a digit is never changed.
-inline bool MayBeSameIban(std::string_view text, std::string_view normal) {
-  if (text.empty()) return false;
-  const char last = text.back();
-  return last == normal.back() || last < '0' || last > '9';
-}
+// Returns the first character that is not printable ASCII.
+std::optional<char32_t> FindUnusualInIdentifier(std::string_view text);
 
-// Without white space at either end.
-std::string_view TrimBlanks(std::string_view text);
+// Returns the first control character, invisible character, special space or non-ASCII digit. Text in a non-Latin
+// script may use its own digits, and the ideographic space between words.
+std::optional<char32_t> FindUnusualInText(std::string_view text);
+
+// Returns a description such as "U+200B ZERO WIDTH SPACE".
+std::string DescribeCharacter(char32_t character);
 
 }  // namespace beneficiary
 

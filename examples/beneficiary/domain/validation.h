@@ -11,47 +11,37 @@
 
 namespace beneficiary {
 
-// How a text reads in the SWIFT X characters.
+// A function of this type rewrites a text in the SWIFT X character set.
 using Transliterate = std::string (*)(std::string_view text);
 
-// Every rule that a registered beneficiary breaks, all at once: its own fields first, then each account's.
+// Returns all violations and warnings of a registered beneficiary: first its own, then those of each account.
 //
 //   for (const daybook::Violation& v : Validate(state)) …   // {"/bank_accounts/0/iban", "IBAN_CHECKSUM", "…"}
 //
-// Pointers are into B, the definitive JSON of a beneficiary. The rules are data/validation_rules.json, and:
-//   1. an account is judged by the country of its IBAN where payments in its currency need one; else by its bank's
-//      country, else that of its IBAN, else of its BIC; without any of them it lacks
-//      /bank_accounts/<n>/bank/country_code, and without a currency the table does not apply;
-//   2. an IBAN or BIC that is given is checked whether it is required or not;
-//   3. an address counts as given if any of its fields is; blanks alone do not fulfil a requirement.
-// Codes: REQUIRED, VALUE_TOO_LONG, TOO_MANY, CONTROL_CHARACTER, COUNTRY_CODE, CURRENCY_FORMAT, EMAIL_FORMAT,
-// IBAN_FORMAT, IBAN_COUNTRY_UNKNOWN, IBAN_LENGTH, IBAN_CHECKSUM, BIC_FORMAT, BIC_COUNTRY_UNKNOWN, ABA_FORMAT,
-// ABA_CHECKSUM, CLABE_FORMAT, CLABE_CHECKSUM, SORT_CODE_FORMAT, BSB_FORMAT, TRANSIT_FORMAT, IFSC_FORMAT,
-// ACCOUNT_NUMBER_FORMAT, BANK_IDENTIFIER_TYPE, CLIENT_ID_FORMAT (of a registration only).
-// Warnings, for which no command is refused: NOT_SWIFT_X, which says how `transliterate` (if there is one) writes the
-// text; IBAN_COUNTRY and BIC_COUNTRY, of another country than the bank.
-// Thread safety: a pure function. Cost: microseconds, and what `transliterate` takes.
+// The pointers refer to the beneficiary's JSON in the API, and reasons.toml explains the codes. The rules for text are
+// in internal/fields.h, and those for countries and currencies are in data/validation_rules.json. A captured value is
+// checked in the form in which a command would have stored it. If `transliterate` is given, the warning NOT_SWIFT_X
+// shows the text that a payment will carry.
+// Thread safety: this is a pure function. It takes microseconds, plus the time of `transliterate`.
 std::vector<daybook::Violation> Validate(const state::v1::BeneficiaryState& s, Transliterate transliterate = nullptr);
 
-// The violations of `after` less those of `before`, of which a beneficiary that is not registered has none; without the
-// warnings. A violation
-// is the same if its rule and the value that breaks it are, wherever the account, e-mail or alias stands in its list.
+// Returns the violations of `after` that `before` does not have, without the warnings. Two violations are the same if
+// the same value breaks the same rule, even if its account, email address or alias has moved in the list.
 std::vector<daybook::Violation> IntroducedViolations(const state::v1::BeneficiaryState& before,
                                                      const state::v1::BeneficiaryState& after);
 
-// One line of what the metadata endpoint tells of a field.
+// The metadata endpoint returns one requirement for each field.
 struct Requirement {
-  std::string field;  // JSON pointer into B, with index 0 for the account: "/bank_accounts/0/iban"
+  std::string field;  // This JSON pointer uses index 0 for the account, as in "/bank_accounts/0/iban".
   bool required;
-  std::string pattern;  // "" = any
-  std::string check;    // iban | bic | aba | clabe | sort_code | bsb | transit | ifsc; "" = none
+  std::string pattern;  // An empty pattern allows any value.
+  std::string check;    // This is empty, or one of iban, bic, aba, clabe, sort_code, bsb, transit and ifsc.
 
   friend bool operator==(const Requirement&, const Requirement&) = default;
 };
 
-// What a beneficiary of this type needs for an account in this currency at a bank in this country, from the same table
-// that Validate reads. Countries and currencies without a row of their own get the row for all others. Where a
-// GB IBAN will do instead, the account number and sort code are shown as required and the IBAN as not.
+// Returns what a beneficiary of this type needs for an account in this currency at a bank in this country. It reads the
+// same table as Validate. A British account number and sort code are shown as required, although an IBAN also suffices.
 std::vector<Requirement> Requirements(std::string_view bank_country, std::string_view currency,
                                       types::v1::EntityType type);
 

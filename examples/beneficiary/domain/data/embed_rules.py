@@ -39,6 +39,26 @@ def field_line(field):
     return f"    {{{pointer}, {required}, {unless}, {pattern}, {check}, {code}, {form}}},"
 
 
+def bank_code_lines(rules):
+    formats = {
+        field.get("check"): f"&kFields{i}[{j}]"
+        for i, account in enumerate(rules["accounts"])
+        for j, field in enumerate(account["fields"])
+    }
+    out = ["inline constexpr BankCodeKind kBankCodeKinds[] = {"]
+    for kind, countries in rules["bank_identifier_types"].items():
+        out.append(f"    {{{quoted(kind)}, {quoted(' '.join(checked_codes(countries, kind)))}, {formats[kind]}}},")
+    return [*out, "};", ""]
+
+
+def currency_lines(groups):
+    currencies = sorted((code, int(units)) for units, codes in groups.items() for code in codes.split())
+    if len(dict(currencies)) != len(currencies) or not all(re.fullmatch("[A-Z]{3}", code) for code, _ in currencies):
+        raise ValueError("currencies: codes must be unique, and have three capital letters")
+    lines = [f"    {{{quoted(code)}, {units}}}," for code, units in currencies]
+    return ["inline constexpr Currency kCurrencies[] = {", *lines, "};", ""]
+
+
 def main(source, target):
     with open(source, encoding="utf-8") as f:
         rules = json.load(f)
@@ -64,17 +84,9 @@ def main(source, target):
     out += [f"    {{{quoted(check)}, {quoted(pattern)}}}," for check, pattern in rules["check_patterns"].items()]
     out += ["};", ""]
 
-    out.append("inline constexpr TextData kTextRules[] = {")
-    for group, fields in rules["text"].items():
-        for name, rule in fields.items():
-            charset = {None: "false", "swift_x": "true"}[rule.get("charset")]
-            pointer = rule.get("pointer", name)
-            out.append(f"    {{{quoted(group)}, {quoted(name)}, {quoted(pointer)}, {rule['length']}, {charset}}},")
-    out += ["};", ""]
-
+    out += bank_code_lines(rules)
+    out += currency_lines(rules["currencies"])
     out.append(f"inline constexpr int kElementsMax = {int(rules['elements_max'])};")
-    out.append("inline constexpr std::string_view kBankIdentifierTypes[] = {")
-    out.append("    " + ", ".join(map(quoted, rules["bank_identifier_types"])) + "};")
     out.append("inline constexpr CountryBban kIbanBbans[] = {")
     checked_codes(" ".join(rules["iban_bban"]), "iban_bban")
     for code, bban in rules["iban_bban"].items():

@@ -36,15 +36,38 @@ const AccountData& AccountRules(std::string_view country, std::string_view curre
   return *(std::end(kAccountRules) - 1);
 }
 
+std::string_view CountryOf(const types::v1::BankAccount& account, IbanFault iban) {
+  if (!account.bank().country_code().empty()) return account.bank().country_code();
+  if (iban == IbanFault::kNone) return std::string_view(account.iban()).substr(0, 2);
+  return IsBic(account.swift_code()) ? CountryOfBic(account.swift_code()) : std::string_view();
+}
+
 const AccountData* AccountRulesOf(const types::v1::BankAccount& account, IbanFault iban, types::v1::EntityType type) {
-  const std::string& bank_country = account.bank().country_code();
   if (iban == IbanFault::kNone) {
     const AccountData& rules = AccountRules(std::string_view(account.iban()).substr(0, 2), account.currency(), type);
-    if (bank_country.empty() || NeedsIban(rules)) return &rules;
+    if (NeedsIban(rules)) return &rules;
   }
-  if (!bank_country.empty()) return &AccountRules(bank_country, account.currency(), type);
-  if (!IsBic(account.swift_code())) return nullptr;
-  return &AccountRules(CountryOfBic(account.swift_code()), account.currency(), type);
+  const std::string_view country = CountryOf(account, iban);
+  return country.empty() ? nullptr : &AccountRules(country, account.currency(), type);
+}
+
+const FieldData* FindFormat(const AccountData* rules, std::string_view pointer) {
+  if (rules == nullptr) return nullptr;
+  const auto found = std::ranges::find(rules->fields, pointer, &FieldData::pointer);
+  return found == rules->fields.end() || found->pattern.empty() ? nullptr : &*found;
+}
+
+const FieldData* FindNationalFormat(std::string_view country, std::string_view pointer) {
+  for (const AccountData& row : kAccountRules) {
+    const FieldData* const format = FindFormat(&row, pointer);
+    if (format != nullptr && HasCode(row.bank_countries, country)) return format;
+  }
+  return nullptr;
+}
+
+const BankCodeKind* FindBankCodeKind(std::string_view name) {
+  const auto* const found = std::ranges::find(kBankCodeKinds, name, &BankCodeKind::name);
+  return found == std::end(kBankCodeKinds) ? nullptr : found;
 }
 
 const std::string& AccountText(const types::v1::BankAccount& account, std::string_view pointer) {

@@ -8,20 +8,31 @@
 #include "beneficiary/domain/internal/rules.h"
 #include "beneficiary/types/v1/types.pb.h"
 
-// Which row of the table an account is judged by. Include from this folder's .cc files only.
+// These functions look up the rules that apply to an account. A parameter `iban` is CheckIban's result for its IBAN.
 namespace beneficiary::internal {
 
 inline constexpr std::string_view kAccountPrefix = "/bank_accounts/0/";
+inline constexpr std::string_view kAccountNumberPointer = "/bank_accounts/0/account_number";
+inline constexpr std::string_view kBankIdentifierPointer = "/bank_accounts/0/bank_identifier";
 
-// The row for payments in `currency` to a bank in `country`; the one for all others if there is none.
+// Returns the row for payments in `currency` to a bank in `country`, or else the default row.
 const AccountData& AccountRules(std::string_view country, std::string_view currency, types::v1::EntityType type);
 
-// The row for an account; null if its country is unknown. Where payments need an IBAN, the country is that of the IBAN,
-// whatever the bank's is. Otherwise it is that of the bank, else of the IBAN, else of the BIC. `iban` is what CheckIban
-// says of the account's.
+// Returns the country of the bank, else that of the IBAN, else that of the BIC. It is empty if there is none.
+std::string_view CountryOf(const types::v1::BankAccount& account, IbanFault iban);
+
+// Returns an account's row, or null if it has no country. Where payments require an IBAN, the IBAN's country decides.
 const AccountData* AccountRulesOf(const types::v1::BankAccount& account, IbanFault iban, types::v1::EntityType type);
 
-// The text of an account that a pointer of the table names: "/bank_accounts/0/iban".
+// These return the rule that gives a field a format, in one row or in any row of a country. They return null if there
+// is no such rule.
+const FieldData* FindFormat(const AccountData* rules, std::string_view pointer);
+const FieldData* FindNationalFormat(std::string_view country, std::string_view pointer);
+
+// Returns the kind of bank code with this name, or null.
+const BankCodeKind* FindBankCodeKind(std::string_view name);
+
+// Returns the field of an account that a pointer such as "/bank_accounts/0/iban" names.
 const std::string& AccountText(const types::v1::BankAccount& account, std::string_view pointer);
 
 }  // namespace beneficiary::internal

@@ -1,19 +1,28 @@
 #ifndef BENEFICIARY_DOMAIN_INTERNAL_EXPLAIN_H_
 #define BENEFICIARY_DOMAIN_INTERNAL_EXPLAIN_H_
 
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "beneficiary/domain/checks.h"
+#include "beneficiary/domain/internal/rules.h"
 
-// What is wrong with a value, and what it should look like, in words for people.
+// These functions tell people what is wrong with a value, and what it should look like.
 namespace beneficiary::internal {
 
-// Precondition: not IsCountryCode(code).
-std::string ExplainCountry(std::string_view code);
+struct Fault {
+  std::string_view code;
+  std::string detail;
+};
 
-// Precondition: CheckIban(iban) gave `fault`, which is not kNone.
-std::string ExplainIban(std::string_view iban, IbanFault fault);
+// These explain a value that is known to be invalid.
+std::string ExplainCountry(std::string_view code);
+std::string ExplainCurrency(std::string_view code);
+Fault ExplainIban(std::string_view iban, IbanFault fault);
+
+// Returns how a value breaks the rule's format, check digit or range, or nullopt if it does not.
+std::optional<Fault> FaultOf(const FieldData& rule, std::string_view value);
 
 }  // namespace beneficiary::internal
 

@@ -2,86 +2,110 @@
 #define BENEFICIARY_DOMAIN_INTERNAL_FIELDS_H_
 
 #include <array>
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "beneficiary/types/v1/types.pb.h"
 
-// The text fields of the domain's messages as tables, so that comparing, merging and patching are loops and a field
-// forgotten in one of them is forgotten in none.
+// These tables list the text fields of the domain's messages. Normalising, validating, comparing and merging all loop
+// over them, so a new text field needs one new line here.
 namespace beneficiary::internal {
+
+// The kind of a field decides how its values are normalised and which characters are expected in them.
+enum class TextKind {
+  kFreeText,    // The value keeps its spelling, in any script.
+  kEmail,       // The value is cleaned as an identifier, but its domain may be in any script.
+  kIdentifier,  // The value keeps its case and its separators, which may have a meaning.
+  kNumber,      // The value is an identifier that loses its separators if only digits remain.
+  kCode,        // The value is converted to upper case and loses its separators.
+  kIban,        // The value is a code that may follow the word IBAN.
+};
+
+struct TextRule {
+  TextKind kind;
+  std::size_t length_max;  // The limit counts characters, as the column in BOS does.
+  bool swift_x = false;    // Payments carry the text, in the SWIFT X character set.
+};
+
+constexpr TextRule SwiftText(std::size_t length_max) { return {TextKind::kFreeText, length_max, true}; }
 
 template <class M>
 struct TextField {
   std::string_view name;
   const std::string& (M::*get)() const;
   std::string* (M::*edit)();
+  TextRule rule;
+  std::string_view pointer = name;  // This JSON pointer is relative to the address, account or other parent.
 };
 
+#define BENEFICIARY_ACCESSORS(Message, field) &types::v1::Message::field, &types::v1::Message::mutable_##field
+#define BENEFICIARY_FIELD(Message, field) #field, BENEFICIARY_ACCESSORS(Message, field)
+
 using AddressField = TextField<types::v1::Address>;
-inline constexpr std::array<AddressField, 9> kAddressFields = {{
-    {"address_line_1", &types::v1::Address::address_line_1, &types::v1::Address::mutable_address_line_1},
-    {"street_name", &types::v1::Address::street_name, &types::v1::Address::mutable_street_name},
-    {"building_number", &types::v1::Address::building_number, &types::v1::Address::mutable_building_number},
-    {"floor", &types::v1::Address::floor, &types::v1::Address::mutable_floor},
-    {"apartment_office_number", &types::v1::Address::apartment_office_number,
-     &types::v1::Address::mutable_apartment_office_number},
-    {"city", &types::v1::Address::city, &types::v1::Address::mutable_city},
-    {"state_region", &types::v1::Address::state_region, &types::v1::Address::mutable_state_region},
-    {"post_code", &types::v1::Address::post_code, &types::v1::Address::mutable_post_code},
-    {"country_code", &types::v1::Address::country_code, &types::v1::Address::mutable_country_code},
-}};
+inline constexpr auto kAddressFields = std::to_array<AddressField>({
+    {BENEFICIARY_FIELD(Address, address_line_1), SwiftText(140)},
+    {BENEFICIARY_FIELD(Address, street_name), SwiftText(70)},
+    {BENEFICIARY_FIELD(Address, building_number), SwiftText(16)},
+    {BENEFICIARY_FIELD(Address, floor), SwiftText(16)},
+    {BENEFICIARY_FIELD(Address, apartment_office_number), SwiftText(16)},
+    {BENEFICIARY_FIELD(Address, city), SwiftText(70)},
+    {BENEFICIARY_FIELD(Address, state_region), SwiftText(70)},
+    {BENEFICIARY_FIELD(Address, post_code), SwiftText(16)},
+    {BENEFICIARY_FIELD(Address, country_code), {TextKind::kCode, 2}},
+});
 
 using RegulatoryField = TextField<types::v1::Regulatory>;
-inline constexpr std::array<RegulatoryField, 6> kRegulatoryFields = {{
-    {"inn", &types::v1::Regulatory::inn, &types::v1::Regulatory::mutable_inn},
-    {"kpp", &types::v1::Regulatory::kpp, &types::v1::Regulatory::mutable_kpp},
-    {"kio", &types::v1::Regulatory::kio, &types::v1::Regulatory::mutable_kio},
-    {"kbk", &types::v1::Regulatory::kbk, &types::v1::Regulatory::mutable_kbk},
-    {"vo", &types::v1::Regulatory::vo, &types::v1::Regulatory::mutable_vo},
-    {"russian_central_bank_account", &types::v1::Regulatory::russian_central_bank_account,
-     &types::v1::Regulatory::mutable_russian_central_bank_account},
-}};
+inline constexpr auto kRegulatoryFields = std::to_array<RegulatoryField>({
+    {BENEFICIARY_FIELD(Regulatory, inn), {TextKind::kNumber, 12}},
+    {BENEFICIARY_FIELD(Regulatory, kpp), {TextKind::kNumber, 9}},
+    {BENEFICIARY_FIELD(Regulatory, kio), {TextKind::kNumber, 5}},
+    {BENEFICIARY_FIELD(Regulatory, kbk), {TextKind::kNumber, 20}},
+    {BENEFICIARY_FIELD(Regulatory, vo), {TextKind::kNumber, 8}},
+    {BENEFICIARY_FIELD(Regulatory, russian_central_bank_account), {TextKind::kNumber, 34}},
+});
 
-// The scalar text fields; type and email_notification are handled beside them.
 using DetailsField = TextField<types::v1::Details>;
-inline constexpr std::array<DetailsField, 4> kDetailsTextFields = {{
-    {"name", &types::v1::Details::name, &types::v1::Details::mutable_name},
-    {"reference_information", &types::v1::Details::reference_information,
-     &types::v1::Details::mutable_reference_information},
-    {"reason_for_trade", &types::v1::Details::reason_for_trade, &types::v1::Details::mutable_reason_for_trade},
-    {"purpose_code", &types::v1::Details::purpose_code, &types::v1::Details::mutable_purpose_code},
-}};
+inline constexpr auto kDetailsTextFields = std::to_array<DetailsField>({
+    {BENEFICIARY_FIELD(Details, name), SwiftText(140)},
+    {BENEFICIARY_FIELD(Details, reference_information), {TextKind::kFreeText, 140}},
+    {BENEFICIARY_FIELD(Details, reason_for_trade), {TextKind::kFreeText, 64}},
+    {BENEFICIARY_FIELD(Details, purpose_code), {TextKind::kIdentifier, 16}},
+});
 
-// The account's own text columns; swift_code is not among them: like the bank, it is a row that accounts share.
 using AccountField = TextField<types::v1::BankAccount>;
-inline constexpr std::array<AccountField, 9> kAccountTextFields = {{
-    {"account_holder", &types::v1::BankAccount::account_holder, &types::v1::BankAccount::mutable_account_holder},
-    {"currency", &types::v1::BankAccount::currency, &types::v1::BankAccount::mutable_currency},
-    {"iban", &types::v1::BankAccount::iban, &types::v1::BankAccount::mutable_iban},
-    {"account_number", &types::v1::BankAccount::account_number, &types::v1::BankAccount::mutable_account_number},
-    {"bank_identifier", &types::v1::BankAccount::bank_identifier, &types::v1::BankAccount::mutable_bank_identifier},
-    {"bank_identifier_type", &types::v1::BankAccount::bank_identifier_type,
-     &types::v1::BankAccount::mutable_bank_identifier_type},
-    {"correspondent_swift_code", &types::v1::BankAccount::correspondent_swift_code,
-     &types::v1::BankAccount::mutable_correspondent_swift_code},
-    {"correspondent_account", &types::v1::BankAccount::correspondent_account,
-     &types::v1::BankAccount::mutable_correspondent_account},
-    {"daily_limit", &types::v1::BankAccount::daily_limit, &types::v1::BankAccount::mutable_daily_limit},
-}};
+inline constexpr auto kAccountTextFields = std::to_array<AccountField>({
+    {BENEFICIARY_FIELD(BankAccount, account_holder), SwiftText(140)},
+    {BENEFICIARY_FIELD(BankAccount, currency), {TextKind::kCode, 3}},
+    {BENEFICIARY_FIELD(BankAccount, iban), {TextKind::kIban, 34}},
+    {BENEFICIARY_FIELD(BankAccount, account_number), {TextKind::kIdentifier, 34}},
+    {BENEFICIARY_FIELD(BankAccount, bank_identifier), {TextKind::kIdentifier, 32}},
+    {BENEFICIARY_FIELD(BankAccount, bank_identifier_type), {TextKind::kIdentifier, 16}},
+    {BENEFICIARY_FIELD(BankAccount, correspondent_swift_code), {TextKind::kCode, 11}, "correspondent/swift_code"},
+    {BENEFICIARY_FIELD(BankAccount, correspondent_account),
+     {TextKind::kIdentifier, 34},
+     "correspondent/account_number"},
+    {BENEFICIARY_FIELD(BankAccount, daily_limit), {TextKind::kFreeText, 26}},
+});
 
-inline constexpr AccountField kSwiftCodeField = {"swift_code", &types::v1::BankAccount::swift_code,
-                                                 &types::v1::BankAccount::mutable_swift_code};
+// The BIC is listed separately because, like the bank, it is stored in a row that accounts share in BOS.
+inline constexpr AccountField kSwiftCodeField = {BENEFICIARY_FIELD(BankAccount, swift_code), {TextKind::kCode, 11}};
 
 using BankField = TextField<types::v1::Bank>;
-inline constexpr std::array<BankField, 3> kBankFields = {{
-    {"bank.name", &types::v1::Bank::name, &types::v1::Bank::mutable_name},
-    {"bank.country_code", &types::v1::Bank::country_code, &types::v1::Bank::mutable_country_code},
-    {"bank.address_line_1", &types::v1::Bank::address_line_1, &types::v1::Bank::mutable_address_line_1},
-}};
+inline constexpr auto kBankFields = std::to_array<BankField>({
+    {"bank.name", BENEFICIARY_ACCESSORS(Bank, name), SwiftText(140), "bank/name"},
+    {"bank.country_code", BENEFICIARY_ACCESSORS(Bank, country_code), {TextKind::kCode, 2}, "bank/country_code"},
+    {"bank.address_line_1", BENEFICIARY_ACCESSORS(Bank, address_line_1), SwiftText(140), "bank/address_line_1"},
+});
 
-// Names of the fields that differ, in table order.
+#undef BENEFICIARY_FIELD
+#undef BENEFICIARY_ACCESSORS
+
+inline constexpr TextRule kAliasRule = {TextKind::kFreeText, 70};
+inline constexpr TextRule kEmailRule = {TextKind::kEmail, 254};
+
+// These return the names of the fields that differ, in the order of the tables.
 std::vector<std::string> ChangedFields(const types::v1::Details& a, const types::v1::Details& b);
 std::vector<std::string> ChangedFields(const types::v1::Address& a, const types::v1::Address& b);
 std::vector<std::string> ChangedFields(const types::v1::Regulatory& a, const types::v1::Regulatory& b);

@@ -1,14 +1,12 @@
 #include "beneficiary/domain/internal/normalise.h"
 
 #include <algorithm>
-#include <iterator>
-#include <optional>
-#include <string>
+#include <array>
 #include <string_view>
+#include <utility>
 
 #include "beneficiary/domain/checks.h"
 #include "beneficiary/domain/internal/account_rules.h"
-#include "beneficiary/domain/internal/fields.h"
 #include "beneficiary/domain/typed_text.h"
 
 namespace beneficiary::internal {
@@ -17,105 +15,92 @@ namespace {
 
 using types::v1::BankAccount;
 
-// Normalises `text`, unless it has not changed.
-template <class F>
-void Apply(const std::string& before, std::string* text, F normalise) {
-  if (*text != before) *text = normalise(*text);
-}
-
-// Removes line ends and tabs around the text. Blanks alone stay.
-std::string FreeText(const std::string& text) {
-  const std::string_view trimmed = TrimBlanks(text);
-  return HasControlCharacters(text) && !HasControlCharacters(trimmed) ? std::string(trimmed) : text;
-}
-
 template <class M, class Fields>
-void ApplyFreeText(const M& before, const Fields& fields, M& now) {
-  for (const auto& field : fields) Apply((before.*field.get)(), (now.*field.edit)(), FreeText);
+void NormaliseChanged(const Fields& fields, const M& before, M& now) {
+  for (const TextField<M>& field : fields) {
+    const std::string& text = (now.*field.get)();
+    if (text != (before.*field.get)()) *(now.*field.edit)() = NormaliseText(field.rule.kind, text);
+  }
 }
 
-// "Sort Code" becomes sort_code. An unknown kind stays as it is, for the checks to refuse.
+// Turns "Sort Code" into "sort_code". An unknown kind stays as it is, so that validation can refuse it.
 std::string BankIdentifierType(const std::string& text) {
   const auto letters = [](std::string_view word) {
     std::string out = NormaliseCode(word);
-    out.erase(std::remove(out.begin(), out.end(), '_'), out.end());
+    std::erase(out, '_');
     return out;
   };
-  for (const std::string_view known : kBankIdentifierTypes) {
-    if (letters(known) == letters(text)) return std::string(known);
+  for (const BankCodeKind& known : kBankCodeKinds) {
+    if (letters(known.name) == letters(text)) return std::string(known.name);
   }
   return text;
 }
 
-// Canadian cheques show the branch first, "12345-003"; payments use 0, the institution and then the branch. Without the
-// dash it could also be a payment's number that lacks a digit.
-std::optional<std::string> TransitOfCheque(std::string_view text) {
-  text = TrimBlanks(text);
-  if (!MatchesPattern("^\\d{5}[- ]\\d{3}$", text)) return std::nullopt;
-  return std::string("0").append(text.substr(6)).append(text.substr(0, 5));
-}
-
-std::string BankIdentifier(const std::string& type, const std::string& text) {
-  const bool known = std::find(std::begin(kBankIdentifierTypes), std::end(kBankIdentifierTypes), type) !=
-                     std::end(kBankIdentifierTypes);
-  if (!known) return text;
-  if (type == "transit") {
-    if (auto transit = TransitOfCheque(text)) return *std::move(transit);
-  }
+std::string BankIdentifier(std::string_view kind, const std::string& typed) {
+  const std::string text = CleanIdentifier(typed);
+  // Canadian cheques show the branch first, as in "12345-003". Payments use a zero, the institution and the branch.
+  if (kind == "transit" && MatchesPattern("^\\d{5}[- ]\\d{3}$", text)) return "0" + text.substr(6) + text.substr(0, 5);
+  // A dot between the two halves of a BSB number is not a decimal point.
+  if (kind == "bsb" && MatchesPattern("^\\d{3}[.]\\d{3}$", text)) return text.substr(0, 3) + text.substr(4);
   return NormaliseCode(text);
 }
 
-// Removes the separators if that gives the form that payments need. Elsewhere a dash may have a meaning.
-std::string ByPattern(const AccountData& rules, std::string_view pointer, const std::string& text) {
-  for (const FieldData& field : rules.fields) {
-    if (field.pointer != pointer || field.pattern.empty() || MatchesPattern(field.pattern, text)) continue;
-    std::string code = NormaliseCode(text);
-    if (MatchesPattern(field.pattern, code)) return code;
-  }
-  return text;
+// Removes the separators only if the result has the national format. Elsewhere, a dash may have a meaning.
+void NormaliseByRule(const FieldData* rule, std::string& text) {
+  if (rule == nullptr) return;
+  std::string code = NormaliseCode(text);
+  if (MatchesPattern(rule->pattern, code)) text = std::move(code);
 }
 
 }  // namespace
 
-void Normalise(const types::v1::Details& before, types::v1::Details& now) {
-  ApplyFreeText(before, kDetailsTextFields, now);
+std::string NormaliseText(TextKind kind, const std::string& text) {
+  if (kind == TextKind::kFreeText) return CleanText(text);
+  if (kind == TextKind::kCode) return NormaliseCode(text);
+  if (kind == TextKind::kIban) return NormaliseIban(text);
+  if (kind == TextKind::kNumber) {
+    std::string code = NormaliseCode(text);
+    if (!code.empty() && code.find_first_not_of("0123456789") == std::string::npos) return code;
+  }
+  return CleanIdentifier(text);
 }
 
-void Normalise(const BankAccount& before, types::v1::EntityType type, BankAccount& now) {
-  Apply(before.account_holder(), now.mutable_account_holder(), FreeText);
-  Apply(before.currency(), now.mutable_currency(), NormaliseCode);
-  Apply(before.iban(), now.mutable_iban(), NormaliseIban);
-  Apply(before.swift_code(), now.mutable_swift_code(), NormaliseCode);
-  Apply(before.correspondent_swift_code(), now.mutable_correspondent_swift_code(), NormaliseCode);
-  if (now.has_bank()) {
-    ApplyFreeText(before.bank(), kBankFields, *now.mutable_bank());
-    Apply(before.bank().country_code(), now.mutable_bank()->mutable_country_code(), NormaliseCode);
-  }
-  Apply(before.bank_identifier_type(), now.mutable_bank_identifier_type(), BankIdentifierType);
-  Apply(before.bank_identifier(), now.mutable_bank_identifier(),
-        [&](const std::string& text) { return BankIdentifier(now.bank_identifier_type(), text); });
-  const AccountData* const rules = AccountRulesOf(now, CheckIban(now.iban()), type);
-  if (rules == nullptr) return;
-  Apply(before.bank_identifier(), now.mutable_bank_identifier(),
-        [&](const std::string& text) { return ByPattern(*rules, "/bank_accounts/0/bank_identifier", text); });
-  Apply(before.account_number(), now.mutable_account_number(),
-        [&](const std::string& text) { return ByPattern(*rules, "/bank_accounts/0/account_number", text); });
+std::string NormaliseAlias(const state::v1::BeneficiaryState& before, const std::string& alias) {
+  std::string clean = NormaliseText(kAliasRule.kind, alias);
+  if (clean != alias && std::ranges::contains(before.aliases(), alias, &types::v1::Alias::alias)) return alias;
+  return clean;
+}
+
+void Normalise(const types::v1::Details& before, types::v1::Details& now) {
+  NormaliseChanged(kDetailsTextFields, before, now);
 }
 
 void Normalise(const types::v1::Address& before, types::v1::Address& now) {
-  ApplyFreeText(before, kAddressFields, now);
-  Apply(before.country_code(), now.mutable_country_code(), NormaliseCode);
+  NormaliseChanged(kAddressFields, before, now);
 }
 
-// Numbers are often copied with blanks between groups of digits.
 void Normalise(const types::v1::Regulatory& before, types::v1::Regulatory& now) {
-  for (const RegulatoryField& field : kRegulatoryFields) {
-    Apply((before.*field.get)(), (now.*field.edit)(), [](const std::string& text) {
-      std::string code = NormaliseCode(text);
-      const bool is_number =
-          !code.empty() && std::all_of(code.begin(), code.end(), [](char c) { return c >= '0' && c <= '9'; });
-      return is_number ? code : text;
-    });
+  NormaliseChanged(kRegulatoryFields, before, now);
+}
+
+void Normalise(const BankAccount& before, types::v1::EntityType type, BankAccount& now) {
+  NormaliseChanged(kAccountTextFields, before, now);
+  NormaliseChanged(std::array{kSwiftCodeField}, before, now);
+  if (now.has_bank()) NormaliseChanged(kBankFields, before.bank(), *now.mutable_bank());
+  const bool has_new_kind = now.bank_identifier_type() != before.bank_identifier_type();
+  if (has_new_kind) now.set_bank_identifier_type(BankIdentifierType(now.bank_identifier_type()));
+  if (now.bank_identifier().empty() && now.account_number().empty()) return;
+
+  const bool has_new_rules =
+      has_new_kind || now.currency() != before.currency() || now.bank().country_code() != before.bank().country_code();
+  const AccountData* const rules = AccountRulesOf(now, CheckIban(now.iban()), type);
+  if (has_new_rules || now.bank_identifier() != before.bank_identifier()) {
+    const std::string& kind = now.bank_identifier_type();
+    if (FindBankCodeKind(kind) != nullptr) now.set_bank_identifier(BankIdentifier(kind, now.bank_identifier()));
+    NormaliseByRule(FindFormat(rules, kBankIdentifierPointer), *now.mutable_bank_identifier());
+  }
+  if (has_new_rules || now.account_number() != before.account_number()) {
+    NormaliseByRule(FindFormat(rules, kAccountNumberPointer), *now.mutable_account_number());
   }
 }
 

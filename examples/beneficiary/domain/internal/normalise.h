@@ -1,20 +1,26 @@
 #ifndef BENEFICIARY_DOMAIN_INTERNAL_NORMALISE_H_
 #define BENEFICIARY_DOMAIN_INTERNAL_NORMALISE_H_
 
+#include <string>
+
+#include "beneficiary/domain/internal/fields.h"
+#include "beneficiary/state/v1/state.pb.h"
 #include "beneficiary/types/v1/types.pb.h"
 
-// Brings what the API's commands contain into the form that is stored: "60-16-13" becomes 601613.
-// Names and other free texts stay as typed, but for line ends and tabs around them, which come with copied cells.
-// Include from this folder's .cc files only.
-//
-// A field that is the same as in `before` is left alone: a caller that sends back what it has read changes nothing, and
-// text from BOS is never rewritten.
+// These functions bring the values of a command into the form that is stored, so "60-16-13" becomes "601613".
+// A value that is stored already is left alone. A caller that sends back what it has read therefore changes nothing,
+// even if the value came from BOS in another form.
 namespace beneficiary::internal {
 
+std::string NormaliseText(TextKind kind, const std::string& text);
+std::string NormaliseAlias(const state::v1::BeneficiaryState& before, const std::string& alias);
+
 void Normalise(const types::v1::Details& before, types::v1::Details& now);
-void Normalise(const types::v1::BankAccount& before, types::v1::EntityType type, types::v1::BankAccount& now);
 void Normalise(const types::v1::Address& before, types::v1::Address& now);
 void Normalise(const types::v1::Regulatory& before, types::v1::Regulatory& now);
+
+// The account number and the bank code are also normalised if the account's country, currency or kind of code changes.
+void Normalise(const types::v1::BankAccount& before, types::v1::EntityType type, types::v1::BankAccount& now);
 
 }  // namespace beneficiary::internal
 

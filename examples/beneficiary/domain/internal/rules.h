@@ -1,57 +1,62 @@
 #ifndef BENEFICIARY_DOMAIN_INTERNAL_RULES_H_
 #define BENEFICIARY_DOMAIN_INTERNAL_RULES_H_
 
+#include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <span>
 #include <string_view>
 
-// data/validation_rules.json as tables. Include from this folder's .cc files only.
+// These tables are generated from data/validation_rules.json.
 namespace beneficiary::internal {
 
 struct FieldData {
-  std::string_view pointer;  // "/bank_accounts/0/iban"; 0 stands for any index
+  std::string_view pointer;  // The index 0 stands for any account, as in "/bank_accounts/0/iban".
   bool required;
-  std::string_view unless;   // not required if this field is given; "" = always
-  std::string_view pattern;  // "" = any
-  std::string_view check;    // "" = none
-  std::string_view code;     // of the violation when the pattern does not match
-  std::string_view form;     // the pattern in words: "8 digits, as in 31926819"
+  std::string_view unless;   // If the field with this pointer is given, this one is not required.
+  std::string_view pattern;  // An empty pattern allows any value.
+  std::string_view check;    // This names the kind of code, such as "aba", or is empty.
+  std::string_view code;     // This is the violation's code if the pattern does not match.
+  std::string_view form;     // This describes the pattern in words, such as "8 digits, as in 31926819".
 };
 
 struct AccountData {
-  std::string_view bank_countries;  // separated by blanks; "*" = all others
-  std::string_view currency;        // or "*"
-  std::string_view entity_type;     // "business", "personal" or "*"
+  std::string_view bank_countries;  // Spaces separate the codes, and "*" stands for all other countries.
+  std::string_view currency;
+  std::string_view entity_type;  // This is "business", "personal" or "*".
   std::span<const FieldData> fields;
 };
 
-// What the metadata endpoint shows for a check that is more than a pattern and has none in the table.
+// The metadata endpoint shows this pattern for a check whose fields have none of their own.
 struct CheckPattern {
   std::string_view check;
   std::string_view pattern;
 };
 
-struct TextData {
-  std::string_view group;  // of internal/fields.h
-  std::string_view field;
-  std::string_view pointer;  // below the group's own
-  std::size_t length_max;    // in characters, as BOS's column counts them
-  bool swift_x;              // payments show it, in the SWIFT X characters
+struct BankCodeKind {
+  std::string_view name;
+  std::string_view countries;  // Spaces separate the codes.
+  const FieldData* format;
+};
+
+struct Currency {
+  std::string_view code;
+  int minor_units;
 };
 
 struct CountryBban {
   std::string_view country;
-  std::string_view bban;  // parts, each a number and a kind: "4a14n"
+  std::string_view bban;  // Each part is a count followed by a kind, as in "4a14n".
 };
 
 struct CountryList {
   std::string_view country;
-  std::string_view others;  // separated by blanks
+  std::string_view others;  // Spaces separate the codes.
 };
 
 #include "beneficiary/domain/validation_rules.inc"
 
-// Whether a blank-separated list of two-letter codes has this one.
+// Returns whether a space-separated list of two-letter codes contains this one.
 constexpr bool HasCode(std::string_view list, std::string_view code) {
   if (code.size() != 2) return false;
   for (std::size_t at = 0; at + 2 <= list.size(); at += 3) {
@@ -60,13 +65,13 @@ constexpr bool HasCode(std::string_view list, std::string_view code) {
   return false;
 }
 
-// One part of a BBAN, which is what follows the country and the check digits of an IBAN.
+// A BBAN is what follows the country and the check digits of an IBAN. It consists of parts like this.
 struct BbanPart {
   std::size_t count;
-  char kind;  // n: digits, a: letters, c: either
+  char kind;  // The kind is 'n' for digits, 'a' for letters and 'c' for both.
 };
 
-// Takes the first part off. Precondition: there is one.
+// Consumes the first part of a BBAN format, which must not be empty.
 constexpr BbanPart TakeBbanPart(std::string_view& bban) {
   BbanPart part = {0, 'c'};
   std::size_t at = 0;
@@ -76,12 +81,10 @@ constexpr BbanPart TakeBbanPart(std::string_view& bban) {
   return part;
 }
 
-// "" if the registry has no IBANs of this country.
+// Returns the BBAN format of a country, or an empty view if it has no IBANs.
 constexpr std::string_view BbanOf(std::string_view country) {
-  for (const CountryBban& entry : kIbanBbans) {
-    if (entry.country == country) return entry.bban;
-  }
-  return {};
+  const auto* const found = std::ranges::lower_bound(kIbanBbans, country, {}, &CountryBban::country);
+  return found != std::end(kIbanBbans) && found->country == country ? found->bban : std::string_view();
 }
 
 constexpr std::size_t IbanLengthOf(std::string_view bban) {

@@ -228,18 +228,12 @@ TEST(ClabeTest, EveryChangedDigitFails) {
   EXPECT_FALSE(IsClabe("0321800001183597199"));
 }
 
-TEST(NationalCodesTest, TheirFormsAreChecked) {
-  EXPECT_TRUE(IsSortCode("601613"));
-  EXPECT_FALSE(IsSortCode("60-16-13"));
-  EXPECT_FALSE(IsSortCode("6016130"));
-  EXPECT_TRUE(IsBsb("062000"));
-  EXPECT_FALSE(IsBsb("062-000"));
-  EXPECT_TRUE(IsTransit("000300002"));
-  EXPECT_FALSE(IsTransit("00300002"));
-  for (const char* ifsc : {"SBIN0005943", "HDFC0000001", "ICIC0000104", "KKBK0RTGSMI"})
-    EXPECT_TRUE(IsIfsc(ifsc)) << ifsc;
-  for (const char* ifsc : {"SBIN1005943", "SBIN000594", "SBIN00059433", "sbin0005943", "SB1N0005943", ""}) {
-    EXPECT_FALSE(IsIfsc(ifsc)) << ifsc;
+TEST(AbaTest, OnlySomePrefixesAreIssued) {
+  for (const char* aba : {"000000518", "121000248", "211370545", "322271627", "610000000", "720000000", "800000000"}) {
+    EXPECT_FALSE(IsUnissued("aba", aba)) << aba;
+  }
+  for (const char* aba : {"000000000", "130000000", "200000000", "330000000", "600000000", "730000000", "810000000"}) {
+    EXPECT_TRUE(IsUnissued("aba", aba)) << aba;
   }
 }
 
@@ -261,18 +255,6 @@ TEST(EmailTest, OthersFail) {
   EXPECT_FALSE(IsEmailAddress("a@" + std::string(64, 'b') + ".c"));
 }
 
-TEST(ControlCharactersTest, AreWhatBreaksOrTurnsALine) {
-  for (const std::string& text :
-       {std::string("a\nb"), std::string("\t"), std::string("a\0", 2), std::string("\x7F"), std::string("\u0085"),
-        std::string("\u2028"), std::string("a\u202E"), std::string("\u2067")}) {
-    EXPECT_TRUE(HasControlCharacters(text)) << text;
-  }
-  for (const std::string text : {"", "a b", "\u00A0", "\u00E9", "\u200F\u0634\u0631\u0643\u0629", "\u2013", "\u2070",
-                                 "\u5317\u4EAC", "\U0001F3E6"}) {
-    EXPECT_FALSE(HasControlCharacters(text)) << text;
-  }
-}
-
 TEST(TimeTest, ReadersKnowTheYears1To9999) {
   EXPECT_TRUE(IsTimeForReaders(0));
   EXPECT_TRUE(IsTimeForReaders(253'402'300'799'999'999));
@@ -290,11 +272,13 @@ TEST(SwiftXTest, OnlyItsCharactersPass) {
   }
 }
 
-TEST(CodesTest, CountriesAreIsoAndCurrenciesAreShaped) {
+TEST(CodesTest, CountriesAndCurrenciesAreThoseOfIso) {
   for (const char* code : {"AD", "ES", "GB", "XK", "ZW"}) EXPECT_TRUE(IsCountryCode(code)) << code;
   for (const char* code : {"", "E", "es", "UK", "XX", "ESP", "ZZ", "AN"}) EXPECT_FALSE(IsCountryCode(code)) << code;
-  EXPECT_TRUE(HasCurrencyShape("EUR"));
-  for (const char* code : {"", "EU", "eur", "EURO", "E1R"}) EXPECT_FALSE(HasCurrencyShape(code)) << code;
+  EXPECT_EQ(MinorUnitsOf("EUR"), 2);
+  EXPECT_EQ(MinorUnitsOf("JPY"), 0);
+  EXPECT_EQ(MinorUnitsOf("BHD"), 3);
+  for (const char* code : {"", "EU", "eur", "EURO", "EUO", "ZZZ"}) EXPECT_FALSE(MinorUnitsOf(code)) << code;
 }
 
 TEST(CodesTest, AClientIdIsAPrefixAndSixDigits) {

@@ -75,13 +75,13 @@ TEST(ValidationTest, SepaNeedsAnIbanOfTheBanksCountry) {
       {"currency: 'EUR' iban: 'GB29NWBK60161331926819' bank { country_code: 'GB' }", "", {}},
       {"currency: 'EUR' iban: 'GB29NWBK60161331926819' bank { country_code: 'JE' }", "", {}},
       {"currency: 'EUR' bank { country_code: 'ES' }", "", {"iban REQUIRED"}},
-      {"currency: 'EUR' iban: ' ' bank { country_code: 'ES' }", "", {"iban REQUIRED", "iban IBAN_FORMAT"}},
+      {"currency: 'EUR' iban: ' ' bank { country_code: 'ES' }", "", {"iban REQUIRED"}},
       {"currency: 'EUR' account_number: '1' swift_code: 'CAIXESBBXXX' bank { country_code: 'ES' }",
        "",
        {"iban REQUIRED"}},
       {"currency: 'EUR' iban: 'ES9221000418450200051332' bank { country_code: 'ES' }", "", {"iban IBAN_CHECKSUM"}},
       {"currency: 'EUR' iban: 'ES912100041845020005133' bank { country_code: 'ES' }", "", {"iban IBAN_LENGTH"}},
-      {"currency: 'EUR' iban: 'es9121000418450200051332' bank { country_code: 'ES' }", "", {"iban IBAN_FORMAT"}},
+      {"currency: 'EUR' iban: 'ES91/21000418450200051332' bank { country_code: 'ES' }", "", {"iban IBAN_FORMAT"}},
       {"currency: 'EUR' iban: 'US9121000418450200051332' bank { country_code: 'ES' }",
        "",
        {"iban IBAN_COUNTRY_UNKNOWN"}},
@@ -101,14 +101,14 @@ TEST(ValidationTest, BritishPoundsNeedSortCodeAndAccountOrAnIban) {
       {"currency: 'GBP' bank { country_code: 'GB' }",
        "",
        {"account_number REQUIRED", "bank_identifier REQUIRED", "bank_identifier_type REQUIRED"}},
-      {"currency: 'GBP' account_number: '3192681' bank_identifier: '60-16-13' bank_identifier_type: 'aba' "
+      {"currency: 'GBP' account_number: '3192681' bank_identifier: '60-16-1' bank_identifier_type: 'aba' "
        "bank { country_code: 'GB' }",
        "",
        {"account_number ACCOUNT_NUMBER_FORMAT", "bank_identifier SORT_CODE_FORMAT",
         "bank_identifier_type BANK_IDENTIFIER_TYPE"}},
       {"currency: 'GBP' iban: 'GB29NWBK60161331926819' account_number: 'x' bank { country_code: 'GB' }",
        "",
-       {"account_number ACCOUNT_NUMBER_FORMAT"}},
+       {"account_number ACCOUNT_NUMBER_FORMAT", "account_number CODES_DISAGREE"}},
   });
 }
 
@@ -122,7 +122,7 @@ TEST(ValidationTest, UsDollarsNeedAnAbaNumberAndAnAccount) {
        "bank { country_code: 'US' }",
        "",
        {"bank_identifier ABA_CHECKSUM"}},
-      {"currency: 'USD' bank_identifier: '02100002' bank_identifier_type: 'sort_code' account_number: '0a9' "
+      {"currency: 'USD' bank_identifier: '02100002' bank_identifier_type: 'sort_code' account_number: '0/9' "
        "bank { country_code: 'US' }",
        "",
        {"bank_identifier ABA_FORMAT", "bank_identifier_type BANK_IDENTIFIER_TYPE",
@@ -143,7 +143,7 @@ TEST(ValidationTest, AustraliaCanadaAndNigeriaNeedAnAddress) {
        "bank { country_code: 'AU' }",
        "address { city: 'Perth' country_code: 'AU' }",
        {}},
-      {"currency: 'AUD' bank_identifier: '062-000' bank_identifier_type: 'bsb' bank { country_code: 'AU' }",
+      {"currency: 'AUD' bank_identifier: '062-00' bank_identifier_type: 'bsb' bank { country_code: 'AU' }",
        "",
        {"bank_identifier BSB_FORMAT", "account_number REQUIRED", "/address REQUIRED"}},
       {"currency: 'CAD' bank_identifier: '000300002' bank_identifier_type: 'transit' account_number: '1' "
@@ -201,7 +201,7 @@ TEST(ValidationTest, EveryBicHasItsFormAndTheBanksCountry) {
       {"currency: 'EUR' iban: 'ES9121000418450200051332' swift_code: 'DEUTDEFF' bank { country_code: 'ES' }",
        "",
        {"swift_code BIC_COUNTRY"}},
-      {"currency: 'EUR' iban: 'ES9121000418450200051332' swift_code: 'caixesbb' bank { country_code: 'ES' }",
+      {"currency: 'EUR' iban: 'ES9121000418450200051332' swift_code: 'CAIX1SBB' bank { country_code: 'ES' }",
        "",
        {"swift_code BIC_FORMAT"}},
       {"currency: 'EUR' iban: 'ES9121000418450200051332' correspondent_swift_code: 'DEUTDEFF' "
@@ -229,13 +229,13 @@ TEST(ValidationTest, TheCountryIsTheBanksElseTheIbansElseTheBics) {
 TEST(ValidationTest, CurrencyAndCountriesHaveTheirForm) {
   Check({
       {"bank { country_code: 'ES' }", "", {"currency REQUIRED"}},
-      {"currency: 'eur' bank { country_code: 'ES' }", "", {"currency CURRENCY_FORMAT"}},
+      {"currency: 'E1R' bank { country_code: 'ES' }", "", {"currency CURRENCY_FORMAT"}},
       {"currency: 'EURO' bank { country_code: 'ES' }", "", {"currency CURRENCY_FORMAT", "currency VALUE_TOO_LONG"}},
       {"currency: 'XTS' account_number: '1' swift_code: 'BOTKJPJT' bank { country_code: 'UK' }",
        "",
        {"bank/country_code COUNTRY_CODE", "swift_code BIC_COUNTRY"}},
   });
-  EXPECT_THAT(CodesOf(Acme("address { country_code: 'es' }")), ElementsAre("/address/country_code COUNTRY_CODE"));
+  EXPECT_THAT(CodesOf(Acme("address { country_code: 'xx' }")), ElementsAre("/address/country_code COUNTRY_CODE"));
 }
 
 TEST(ValidationTest, NamesAndAddressesStayInTheSwiftSet) {

@@ -96,7 +96,8 @@ Account::Decision Account::Decide(const State& state, const v1::Open& command, c
     reject.message = *why;
     reject.violations.push_back({"/net_debit_cap", "NOT_AN_AMOUNT", "has more decimals than its currency"});
   } else if (!cap) {
-    reject.violations.push_back({"/net_debit_cap", "NOT_AN_AMOUNT", "is not an amount like 1000.00"});
+    const std::string detail = LimitBrokenBy(command.net_debit_cap()).value_or("is not an amount like 1000.00");
+    reject.violations.push_back({"/net_debit_cap", "NOT_AN_AMOUNT", detail});
   }
   if (command.endpoint().empty()) reject.violations.push_back({"/endpoint", "REQUIRED", "is empty"});
   if (!cap || !reject.violations.empty()) return reject;

@@ -14,6 +14,8 @@ namespace {
 constexpr std::size_t kDecimals = 4;
 constexpr std::size_t kDigitsMax = 10;
 
+bool IsDigits(std::string_view text) { return std::ranges::all_of(text, absl::ascii_isdigit); }
+
 }  // namespace
 
 std::optional<std::int64_t> ParseAmount(std::string_view text) {
@@ -31,12 +33,25 @@ std::optional<std::int64_t> ParseAmount(std::string_view text) {
   return amount;
 }
 
+std::optional<std::string> LimitBrokenBy(std::string_view text) {
+  const bool is_negative = text.starts_with('-');
+  if (is_negative) text.remove_prefix(1);
+  const std::string_view digits = text.substr(0, text.find('.'));
+  const std::string_view decimals = text.substr(std::min(digits.size() + 1, text.size()));
+  if (digits.empty() || !IsDigits(digits) || !IsDigits(decimals)) return std::nullopt;
+  if (is_negative) return "must not be negative";
+  if (digits.size() > 1 && digits[0] == '0') return "must not have a leading zero";
+  if (digits.size() > kDigitsMax) return "is too large: at most ten digits are allowed before the point";
+  if (decimals.size() > kDecimals) return "is too long: at most four decimals are allowed, including zeros";
+  if (ParseAmount(text) == 0) return "must be above zero";
+  return std::nullopt;
+}
+
 int SignificantDecimals(std::string_view text) {
   const std::size_t point = text.find('.');
   if (point == std::string_view::npos) return 0;
-  const auto is_digits = [](std::string_view part) { return std::ranges::all_of(part, absl::ascii_isdigit); };
   const std::string_view decimals = text.substr(point + 1, text.find_last_not_of('0') - point);
-  return is_digits(text.substr(0, point)) && is_digits(decimals) ? static_cast<int>(decimals.size()) : 0;
+  return IsDigits(text.substr(0, point)) && IsDigits(decimals) ? static_cast<int>(decimals.size()) : 0;
 }
 
 int SignificantDecimals(std::int64_t amount) {

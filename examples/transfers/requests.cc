@@ -244,7 +244,8 @@ void RequestReader::Require(const std::string& value, const char* element, bool 
 
 void RequestReader::RefuseAmount(const v1::TransferRequest::Money& money) {
   const std::optional<std::string> why = WhyNotPayable(SignificantDecimals(money.amount()), money.currency());
-  const std::string detail = why ? "is not valid. " + *why : "is not an amount like 1.11";
+  const std::string detail =
+      why ? "is not valid. " + *why : LimitBrokenBy(money.amount()).value_or("is not an amount like 1.11");
   Require(money.amount(), "/amount/amount", false, detail.c_str());
 }
 

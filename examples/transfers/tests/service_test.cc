@@ -350,6 +350,9 @@ TEST_P(TransfersTest, TheRefusalOfAnAmountOrACapNamesTheRule) {
                                                {"1.5", "JPY", "JPY has 0"},
                                                {"1.10", "JPY", "JPY has 0"},
                                                {"1.111", "USD", "USD has 2"},
+                                               {"25000000000", "VND", "ten digits"},
+                                               {"1.10000", "USD", "four decimals"},
+                                               {"01.10", "USD", "leading zero"},
                                                {"1", "usd", "upper case"},
                                                {"1", "EUO", "ISO 4217"}}) {
     EXPECT_EQ(Post(absl::StrReplaceAll(RequestOf("t1"), {{"1.11", amount}, {"USD", currency}})), 400) << amount;

@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "daybook/base/internal/cause.h"
 #include "daybook/base/internal/config_file.h"
+#include "daybook/base/internal/days_as_hours.h"
 #include "daybook/base/internal/embedding.h"
 #include "daybook/base/internal/text_file.h"
 #include "daybook/base/log.h"
@@ -233,7 +234,7 @@ std::string ExpectedBy(const absl::CommandLineFlag& flag, const std::string& why
   if (flag.IsOfType<bool>()) return "expected true or false";
   if (flag.IsOfType<int>()) return "expected an integer";
   if (flag.IsOfType<double>()) return "expected a number";
-  if (flag.IsOfType<absl::Duration>()) return "expected a time with a unit, such as 30s or 2h";
+  if (flag.IsOfType<absl::Duration>()) return "expected a time in ms, s, m, h or d, such as 30s or 2h";
   return why;
 }
 
@@ -242,12 +243,18 @@ std::string WithoutBlanksAroundCommas(const std::string& list) {
                        [](std::string* out, absl::string_view item) { *out += internal::StripBlanks(ToStd(item)); });
 }
 
+// Rewrites a value into the form that Abseil's parser for the flag's type accepts.
+std::string ForParser(const absl::CommandLineFlag& flag, const std::string& value) {
+  if (flag.IsOfType<std::vector<std::string>>()) return WithoutBlanksAroundCommas(value);
+  return flag.IsOfType<absl::Duration>() ? internal::DaysAsHours(value) : value;
+}
+
 absl::Status Apply(const std::vector<Given>& given, const Settings& settings) {
   for (const auto& [name, value, place] : given) {
     if (!settings.contains(name)) return Unknown(place, name);
     absl::CommandLineFlag& flag = *settings.at(name).flag;
     std::string why;
-    if (!flag.ParseFrom(flag.IsOfType<std::vector<std::string>>() ? WithoutBlanksAroundCommas(value) : value, &why)) {
+    if (!flag.ParseFrom(ForParser(flag, value), &why)) {
       why = ExpectedBy(flag, why);
     } else if (LacksPort(name, value)) {
       why = "expected HOST:PORT, such as 127.0.0.1:8080";

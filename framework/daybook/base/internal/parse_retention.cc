@@ -2,17 +2,14 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "daybook/base/internal/days_as_hours.h"
 
 namespace daybook::internal {
 
 absl::StatusOr<absl::Duration> ParseInterval(const std::string& setting, const std::string& text) {
   if (text.empty() || text == "forever") return absl::InfiniteDuration();
   absl::Duration retention;
-  if (int days = 0; text.ends_with('d') && absl::SimpleAtoi(text.substr(0, text.size() - 1), &days)) {
-    retention = days * kRetentionDay;
-  } else if (!absl::ParseDuration(text, &retention)) {
-    retention = absl::ZeroDuration();
-  }
+  if (!absl::ParseDuration(DaysAsHours(text), &retention)) retention = absl::ZeroDuration();
   if (retention >= absl::Seconds(1) && retention <= kRetentionMax) return retention;
   return absl::InvalidArgumentError(absl::StrCat("--", setting,
                                                  " must be a time from 1s to 36500d, such as 21d, not \"", text,

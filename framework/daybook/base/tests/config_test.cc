@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "daybook/base/internal/cause.h"
+#include "daybook/base/internal/parse_retention.h"
 #include "daybook/base/status.h"
 #include "daybook/testing/temporary_directory.h"
 
@@ -188,8 +189,20 @@ TEST_F(ConfigTest, BadValuesAreErrorsThatSayWhere) {
 
 TEST_F(ConfigTest, BadValuesAreErrorsThatSayWhatIsExpected) {
   EXPECT_THAT(Error({"--test_count=many"}), EndsWith("\"many\" is not a valid value: expected an integer"));
-  EXPECT_THAT(Error({"--test_delay=5"}), EndsWith("expected a time with a unit, such as 30s or 2h"));
+  EXPECT_THAT(Error({"--test_delay=5"}), EndsWith("expected a time in ms, s, m, h or d, such as 30s or 2h"));
   EXPECT_THAT(Error({"--test_verbose=perhaps"}), EndsWith("expected true or false"));
+}
+
+TEST_F(ConfigTest, TimeoutsAndRetentionsHaveTheSameUnits) {
+  for (const auto& [text, hours] : {std::pair("21d", 504), {"1.5d", 36}, {"1d12h", 36}, {"2h", 2}}) {
+    ASSERT_TRUE(Parse({absl::StrCat("--test_delay=", text)}).ok()) << text;
+    EXPECT_EQ(FlagValue(FLAGS_test_delay), absl::Hours(hours)) << text;
+    EXPECT_EQ(internal::ParseRetention("retention", text).value(), absl::Hours(hours)) << text;
+  }
+  for (const char* const text : {"d", "1d2", "1d-2h", "1dd", "3w"}) {
+    EXPECT_THAT(Error({absl::StrCat("--test_delay=", text)}), HasSubstr("in ms, s, m, h or d")) << text;
+    EXPECT_FALSE(internal::ParseRetention("retention", text).ok()) << text;
+  }
 }
 
 // Otherwise a service would only fail when it starts to listen, and be restarted again and again.

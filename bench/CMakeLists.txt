@@ -38,7 +38,7 @@ if(DAYBOOK_BUILD_EXAMPLES)
 
   add_executable(daybook_micro micro/codec_bench.cc micro/decide_bench.cc micro/views_bench.cc)
   target_link_libraries(daybook_micro PRIVATE daybook_warnings bench_samples daybook::codec
-    beneficiary::read_models daybook::rocks benchmark::benchmark_main)
+    beneficiary::compat daybook::rocks benchmark::benchmark_main)
 
   # For ./dev bench peers and ./dev bench growth, too.
   add_library(bench_commands STATIC scenarios/command_side.cc scenarios/notes.cc)
@@ -65,7 +65,7 @@ if(DAYBOOK_BUILD_EXAMPLES)
     scenarios/gateway.cc scenarios/page.cc scenarios/replay.cc scenarios/subscriptions.cc scenarios/erasure.cc)
   daybook_add_protos(bench_person_proto ROOT proto PROTOS daybook_bench/v1/person.proto DEPS daybook::proto)
   target_link_libraries(daybook_bench PRIVATE daybook_warnings bench_commands bench_person_proto bench_samples
-    beneficiary::capture beneficiary::service daybook::app daybook::erasure daybook::http daybook::runtime
+    beneficiary::capture beneficiary::migration daybook::app daybook::erasure daybook::http daybook::runtime
     daybook::rocks daybook::subscriptions daybook_subscriptions_proto ${daybook_rocksdb}
     absl::flags absl::flags_parse absl::flags_usage)
   daybook_use_jemalloc(daybook_bench)
@@ -75,8 +75,7 @@ if(DAYBOOK_BUILD_EXAMPLES)
   target_link_libraries(create_load PRIVATE daybook_warnings bench_harness absl::flags absl::flags_parse
     absl::flags_usage absl::str_format)
   add_executable(bare_beneficiary floors/bare_beneficiary_main.cc)
-  target_link_libraries(bare_beneficiary PRIVATE daybook_warnings beneficiary::migration beneficiary::domain
-    beneficiary::read_models daybook::app daybook::erasure)
+  target_link_libraries(bare_beneficiary PRIVATE daybook_warnings beneficiary::service daybook::erasure)
   daybook_use_jemalloc(bare_beneficiary)
 
   # A million recorded changes to catch up with; python3 -m bench.backlog runs it beside the real processes.
@@ -85,7 +84,7 @@ if(DAYBOOK_BUILD_EXAMPLES)
   target_link_libraries(bench_backlog PUBLIC daybook::cdc PRIVATE daybook_warnings)
   add_executable(daybook_backlog backlog/main.cc backlog/measures.cc)
   target_link_libraries(daybook_backlog PRIVATE daybook_warnings bench_backlog
-    beneficiary::capture beneficiary::service daybook::kafka daybook::rocks
+    beneficiary::capture beneficiary::migration daybook::erasure daybook::kafka daybook::rocks
     absl::flags absl::flags_parse absl::flags_usage)
   daybook_use_jemalloc(daybook_backlog)
   if(DAYBOOK_BUILD_TESTS)

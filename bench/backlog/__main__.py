@@ -212,7 +212,7 @@ def live_path(arguments, described):
         processes = Processes(directory, described, broker)
         stack.callback(processes.stop)
         say(f"producing {described['records']} records to its topics")
-        produced = tool(arguments, "produce", f"--kafka_brokers={broker.bootstrap}")
+        produced = tool(arguments, "produce", f"--brokers={broker.bootstrap}")
         say("the gateway is catching up")
         gateway = catch_up_gateway(processes, described["records"], arguments.limit)
         say("the command service and the query service are catching up")

@@ -12,13 +12,14 @@
 #include "backlog/recorded_backlog.h"
 #include "daybook/base/status.h"
 
+// The service is linked in, so these names must differ from those of its settings.
 ABSL_FLAG(std::string, action, "parse",
           "parse: run only the change parser; commands: ingest through a gateway; "
           "models: ingest into every read model; produce: write to topics; describe: summarize the backlog");
-ABSL_FLAG(std::string, records, "tests/fixtures/bos-a/records.ndjson.gz", "the recording to copy");
+ABSL_FLAG(std::string, recording, "tests/fixtures/bos-a/records.ndjson.gz", "the recording to copy");
 ABSL_FLAG(int, copies, 152, "number of copies; 152 copies of bos-a make a million records");
 ABSL_FLAG(std::string, directory, "build/bench-backlog", "scratch directory on the disk to measure");
-ABSL_FLAG(std::string, kafka_brokers, "", "Kafka brokers for --action=produce");
+ABSL_FLAG(std::string, brokers, "", "Kafka brokers for --action=produce");
 
 namespace daybook::bench {
 namespace {
@@ -28,7 +29,7 @@ absl::StatusOr<double> Measure(const RecordedBacklog& backlog, const std::string
   const std::string directory = absl::StrCat(absl::GetFlag(FLAGS_directory), "/", action);
   if (action == "describe") return 0.0;
   if (action == "parse") return ParseAlone(backlog, copies);
-  if (action == "produce") return Produce(backlog, copies, absl::GetFlag(FLAGS_kafka_brokers));
+  if (action == "produce") return Produce(backlog, copies, absl::GetFlag(FLAGS_brokers));
   if (action != "commands" && action != "models") return absl::InvalidArgumentError("unknown action: " + action);
   std::filesystem::remove_all(directory);
   std::filesystem::create_directories(directory);
@@ -55,7 +56,7 @@ void Print(const RecordedBacklog& backlog, const std::string& action, double sec
 
 absl::Status Run() {
   if (absl::GetFlag(FLAGS_copies) < 1) return absl::InvalidArgumentError("--copies must be at least 1");
-  DAYBOOK_ASSIGN_OR_RETURN(const auto backlog, RecordedBacklog::Open(absl::GetFlag(FLAGS_records)));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto backlog, RecordedBacklog::Open(absl::GetFlag(FLAGS_recording)));
   const std::string action = absl::GetFlag(FLAGS_action);
   DAYBOOK_ASSIGN_OR_RETURN(const double seconds, Measure(*backlog, action));
   Print(*backlog, action, seconds);

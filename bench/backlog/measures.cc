@@ -12,7 +12,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "beneficiary/migration/capture/bos.h"
-#include "beneficiary/processes/beneficiary_app.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"
 #include "daybook/capture/internal/executor_sink.h"
@@ -20,6 +19,7 @@
 #include "daybook/cdc/internal/change_record.h"
 #include "daybook/kafka/internal/kafka_bus.h"
 #include "daybook/store/rocks/rocks_key_value.h"
+#include "scenarios/beneficiary_app.h"
 
 namespace daybook::bench {
 namespace {
@@ -144,7 +144,7 @@ absl::StatusOr<double> ToCommands(const RecordedBacklog& backlog, std::uint64_t 
 
 absl::StatusOr<double> ToReadModels(const RecordedBacklog& backlog, std::uint64_t copies,
                                     const std::string& directory) {
-  DAYBOOK_ASSIGN_OR_RETURN(const auto engine, beneficiary::BeneficiaryApp().Open({.data_dir = directory}));
+  DAYBOOK_ASSIGN_OR_RETURN(const auto engine, BeneficiaryApp().Open({.data_dir = directory}));
   daybook::capture::ExecutorSink sink(engine->router(), beneficiary::Bos().actor());
   DAYBOOK_ASSIGN_OR_RETURN(Target target, Target::Open(directory, sink));
   const absl::Duration began = MonotonicNow();

@@ -28,7 +28,7 @@ def notes_of(result: Mapping[str, Any]) -> list[str]:
     ratios = [ours["cpu_us"] / bare["cpu_us"] for ours, bare in zip(rounds[WITH], rounds[WITHOUT], strict=True)]
     times = statistics.median(ratios)
     return ["CPU us is the service's CPU time per create, until its read models have caught up. The service without "
-            "read models has four empty ones, which follow the log but store no rows.",
+            "read models has three empty ones, which follow the log but store no rows.",
             verdict(times <= TIMES_MOST, f"a create takes {times:.2f} times the CPU time that it takes without read "
                                          f"models, {min(ratios):.2f} to {max(ratios):.2f} by round "
                                          f"(at most {TIMES_MOST})")]

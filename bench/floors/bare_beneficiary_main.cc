@@ -1,14 +1,13 @@
-// The floor of ./dev bench creates: the Beneficiary service's aggregates and API, without the work of its read models.
+// The floor of ./dev bench creates: the Beneficiary service's aggregates and its route for creates, without the work of
+// its read models.
 #include <string_view>
-#include <utility>
 
-#include "beneficiary/api/api.h"
+#include "beneficiary/api/requests.h"
+#include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/migration/compat/compat.h"
 #include "beneficiary/migration/conflicts/conflicts.h"
 #include "beneficiary/migration/merge/client.h"
-#include "beneficiary/processes/aggregates.h"
-#include "beneficiary/read_models/detail.h"
-#include "beneficiary/read_models/list.h"
+#include "beneficiary/read_models/directory.h"
 #include "daybook/app/app.h"
 #include "daybook/core/projection.h"
 #include "daybook/erasure/sweep.h"
@@ -16,30 +15,41 @@
 namespace daybook::bench {
 namespace {
 
-// The API needs a read model of this name. This one stores nothing, and decodes no event of a beneficiary.
+using beneficiary::Beneficiary;
+using beneficiary::Client;
+using beneficiary::rows::v1::Detail;
+
+// Takes the place of a real read model. It follows the log, but stores nothing and decodes no event of a beneficiary.
 template <class Real>
 struct Empty {
   static constexpr std::string_view kName = Real::kName;
+  using RowMessage = Detail;
   template <class Event>
   static void On(const Recorded<Event>&, ViewWriter&) {}
 };
 
-template <class... Real>
-void AddEmpty(App& app) {
-  (app.Project<Empty<Real>, beneficiary::Client>(), ...);
+// These declarations are those of examples/beneficiary/service.cc.
+void Declare(App& app) {
+  app.Add<Beneficiary>({.snapshots = runtime::SnapshotPolicy::Recommended()}).Add<Client>();
+  app.Project<Empty<beneficiary::Directory>, Client>();
+  app.Project<Empty<beneficiary::CompatProjection>, Client>();
+  app.Project<Empty<beneficiary::ConflictProjection>, Client>();
+  app.OwnedBy("client_id").WithDefaultRights();
+  app.Command<Beneficiary, beneficiary::commands::v1::RegisterBeneficiary>(http::Method::kPost,
+                                                                           "/v1/clients/{client_id}/beneficiaries")
+      .From(beneficiary::ToRegisterBeneficiary, {.body = "beneficiary"});
+  app.View<Empty<beneficiary::Directory>, Detail>("/v1/beneficiaries/{id}").Showing("beneficiary");
+  app.OperationsAt("/v1/operations");
+  app.With(erasure::Sweep());
 }
 
 }  // namespace
 }  // namespace daybook::bench
 
 int main(int argc, char** argv) {
-  daybook::AppInfo info;
-  info.name = "bare-beneficiary";
-  info.about = "Serves the Beneficiary service's commands, with empty read models.";
-  info.version = "0.1.0";
-  daybook::App app(std::move(info));
-  beneficiary::AddAggregates(app);
-  daybook::bench::AddEmpty<beneficiary::DetailProjection, beneficiary::ListProjection, beneficiary::CompatProjection,
-                           beneficiary::ConflictProjection>(app);
-  return app.With(beneficiary::api::Api(nullptr)).With(daybook::erasure::Sweep()).Main(argc, argv);
+  daybook::App app({.name = "bare-beneficiary",
+                    .about = "Creates beneficiaries as the Beneficiary service does, with empty read models.",
+                    .version = "0.1.0"});
+  daybook::bench::Declare(app);
+  return app.Main(argc, argv);
 }

@@ -26,9 +26,9 @@ ABOUT = {
 # A histogram of a service, the part of the way that it counts, and how that is measured from outside.
 OWN = (
     ("beneficiary-gateway", "gateway_source_to_published_seconds", {}, ("source", "command")),
-    ("beneficiary-query", "query_stage_seconds", {"model": "detail.v2", "stage": "command_to_model"},
+    ("beneficiary-query", "query_stage_seconds", {"model": "directory.v1", "stage": "command_to_model"},
      ("decided", "visible")),
-    ("beneficiary-query", "bos_to_query_seconds", {"model": "detail.v2"}, ("source", "visible")),
+    ("beneficiary-query", "bos_to_query_seconds", {"model": "directory.v1"}, ("source", "visible")),
 )
 
 # What the outside sees later than the service itself: a question's step and way, a consumer's wake-up.

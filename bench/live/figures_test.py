@@ -60,18 +60,18 @@ class QuantileTest(unittest.TestCase):
 
 
 class HistogramTest(unittest.TestCase):
-    PAGE = ('# TYPE a histogram\na_bucket{{model="detail.v2",le="0.005"}} {}\n'
-            'a_bucket{{model="detail.v2",le="0.01"}} {}\na_bucket{{model="detail.v2",le="+Inf"}} {}\n'
-            'a_count{{model="detail.v2"}} 9\nb_total 3\n')
+    PAGE = ('# TYPE a histogram\na_bucket{{model="directory.v1",le="0.005"}} {}\n'
+            'a_bucket{{model="directory.v1",le="0.01"}} {}\na_bucket{{model="directory.v1",le="+Inf"}} {}\n'
+            'a_count{{model="directory.v1"}} 9\nb_total 3\n')
 
     def test_only_what_was_counted_between_two_pages_counts(self):
         before, after = (figures.histograms(self.PAGE.format(*counts)) for counts in ((1, 2, 2), (2, 12, 12)))
-        buckets = figures.counted([(before, after)], "a", {"model": "detail.v2"})
+        buckets = figures.counted([(before, after)], "a", {"model": "directory.v1"})
         self.assertEqual(buckets, [(0.005, 1), (0.01, 10), (float("inf"), 10)])
         lower, upper, value = figures.bucket_of(buckets, 0.5)
         self.assertEqual((lower, upper), (0.005, 0.01))
         self.assertTrue(lower < value < upper)
-        self.assertIsNone(figures.bucket_of(figures.counted([(after, after)], "a", {"model": "detail.v2"}), 0.5))
+        self.assertIsNone(figures.bucket_of(figures.counted([(after, after)], "a", {"model": "directory.v1"}), 0.5))
 
     def test_they_agree_where_the_medians_do_and_differ_where_they_do_not(self):
         def page_of(name, labels, bound):

@@ -1,5 +1,5 @@
-// The read models: rendering, the pages that the endpoints serve, and a rebuild. The floor of a page is the copy of its
-// bytes into a new string, which every server pays.
+// The read model of BOS's list: rendering, its pages, and a rebuild. The floor of a page is the copy of its bytes into
+// a new string, which every server pays.
 #include <benchmark/benchmark.h>
 #include <unistd.h>
 
@@ -12,10 +12,6 @@
 #include "beneficiary/migration/compat/compat.h"
 #include "beneficiary/migration/compat/render.h"
 #include "beneficiary/migration/merge/client.h"
-#include "beneficiary/read_models/compat_v1.h"
-#include "beneficiary/read_models/detail.h"
-#include "beneficiary/read_models/list.h"
-#include "beneficiary/read_models/list_v1.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/codec/event_codec.h"
@@ -132,23 +128,16 @@ std::unique_ptr<daybook::store::EventStore> MakeLog() {
   return store;
 }
 
-// Builds the three read models from the log; `version` 1: those before list.v2 and compat.v2.
-void Build(daybook::store::EventStore& log, daybook::store::KeyValue& models, int version = 2) {
+// Builds the read model from the log.
+void Build(daybook::store::EventStore& log, daybook::store::KeyValue& models) {
   daybook::projection::ProjectionRunner runner(log, models, {});
-  DAYBOOK_CHECK((runner.Add<DetailProjection, Beneficiary>()).ok(), "added");
-  if (version == 1) {
-    DAYBOOK_CHECK((runner.Add<ListProjectionV1, Beneficiary>()).ok(), "added");
-    DAYBOOK_CHECK((runner.Add<CompatProjectionV1, Beneficiary, Client>()).ok(), "added");
-  } else {
-    DAYBOOK_CHECK((runner.Add<ListProjection, Beneficiary>()).ok(), "added");
-    DAYBOOK_CHECK((runner.Add<CompatProjection, Beneficiary, Client>()).ok(), "added");
-  }
+  DAYBOOK_CHECK((runner.Add<CompatProjection, Beneficiary, Client>()).ok(), "added");
   runner.Start();
   const absl::Status status = runner.WaitUntil(runner.Names(), log.DurableWatermark(), absl::Minutes(1));
   DAYBOOK_CHECK(status.ok(), std::string_view(status.message().data(), status.message().size()));
 }
 
-// The three read models on RocksDB, filled once for all benchmarks.
+// The read model on RocksDB, filled once for all benchmarks.
 class Models {
  public:
   static Models& Instance() {
@@ -158,8 +147,6 @@ class Models {
 
   daybook::store::EventStore& log() { return *log_; }
   CompatQuery Compat(CompatQuery::Options options) { return CompatQuery(Model(CompatProjection::kName), options); }
-  ListQuery List() { return ListQuery(Model(ListProjection::kName)); }
-  DetailQuery Details() { return DetailQuery(Model(DetailProjection::kName)); }
 
   // A new directory, removed at the program's end.
   std::unique_ptr<daybook::store::KeyValue> OpenEmpty(const std::string& name) {
@@ -189,18 +176,6 @@ class Models {
   std::unique_ptr<daybook::store::EventStore> log_;
   std::unique_ptr<daybook::store::KeyValue> models_;
 };
-
-void RenderDefinitive(benchmark::State& bench) {
-  const state::v1::BeneficiaryState state = SampleState();
-  std::string out;
-  for (auto _ : bench) {
-    out.clear();
-    AppendDefinitiveJson(state, daybook::Revision(7), out);
-    benchmark::DoNotOptimize(out.data());
-  }
-  bench.SetBytesProcessed(static_cast<std::int64_t>(bench.iterations() * out.size()));
-}
-BENCHMARK(RenderDefinitive);
 
 void RenderCompat(benchmark::State& bench) {
   const state::v1::BeneficiaryState state = SampleState();
@@ -254,68 +229,40 @@ void CompatPageFromRows(benchmark::State& bench) {
 }
 BENCHMARK(CompatPageFromRows)->Arg(1)->Arg(100);
 
-// Argument: 0 = without a filter, 1 = with one that all items pass.
-void ListPageOf50(benchmark::State& bench) {
-  const ListQuery query = Models::Instance().List();
-  int client = 0;
-  for (auto _ : bench) {
-    ListRequest request;
-    request.filter.client_id = "EBPCLI" + std::to_string(100'000 + client++ % kClients);
-    if (bench.range(0) == 1) request.filter.q = "acme";
-    std::string out;
-    DAYBOOK_CHECK(query.AppendTo(request, out).ok(), "the page query failed");
-    benchmark::DoNotOptimize(out.data());
-  }
-}
-BENCHMARK(ListPageOf50)->Arg(0)->Arg(1);
-
-void DetailById(benchmark::State& bench) {
-  const DetailQuery query = Models::Instance().Details();
-  std::vector<std::string> ids;
-  for (int n = 0; n < 1000; ++n) ids.push_back(SampleBeneficiary(n).id());
-  std::size_t next = 0;
-  for (auto _ : bench) benchmark::DoNotOptimize(query.Get(ids[next++ % ids.size()]));
-}
-BENCHMARK(DetailById);
-
-// All three models from zero, side by side on their threads; items are events of the log. Argument: the version.
-void RebuildAllThree(benchmark::State& bench) {
+// Builds the read model from the first event. The items are the events of the log.
+void RebuildCompat(benchmark::State& bench) {
   Models& models = Models::Instance();
   for (auto _ : bench) {
     bench.PauseTiming();
     auto empty = models.OpenEmpty("rebuild");
     bench.ResumeTiming();
-    Build(models.log(), *empty, static_cast<int>(bench.range(0)));
+    Build(models.log(), *empty);
     bench.PauseTiming();
     empty.reset();
     bench.ResumeTiming();
   }
   bench.SetItemsProcessed(static_cast<std::int64_t>(bench.iterations() * models.log().DurableWatermark().value()));
 }
-BENCHMARK(RebuildAllThree)->Arg(1)->Arg(2)->Unit(benchmark::kMillisecond)->UseRealTime()->MeasureProcessCPUTime();
+BENCHMARK(RebuildCompat)->Unit(benchmark::kMillisecond)->UseRealTime()->MeasureProcessCPUTime();
 
 // One client with many beneficiaries, whose legacy keys are scattered as they are where many clients share a table.
 class LargeClient {
  public:
-  // Kept until another size or version is asked for.
-  static LargeClient& Of(int beneficiaries, int version) {
+  // Kept until another size is asked for.
+  static LargeClient& Of(int beneficiaries) {
     static std::unique_ptr<LargeClient> client;
-    if (client == nullptr || client->beneficiaries_ != beneficiaries || client->version_ != version) {
+    if (client == nullptr || client->beneficiaries_ != beneficiaries) {
       client.reset();
-      client.reset(new LargeClient(beneficiaries, version));
+      client.reset(new LargeClient(beneficiaries));
     }
     return *client;
   }
 
-  CompatQuery Compat() const {
-    return CompatQuery(Model(version_ == 1 ? CompatProjectionV1::kName : CompatProjection::kName),
-                       {.page_cache_bytes_max = 0});
-  }
-  ListQuery List() const { return ListQuery(Model(version_ == 1 ? ListProjectionV1::kName : ListProjection::kName)); }
+  CompatQuery Compat() const { return CompatQuery(Model(CompatProjection::kName), {.page_cache_bytes_max = 0}); }
 
  private:
-  LargeClient(int beneficiaries, int version)
-      : beneficiaries_(beneficiaries), version_(version), models_(Models::Instance().OpenEmpty("large")) {
+  explicit LargeClient(int beneficiaries)
+      : beneficiaries_(beneficiaries), models_(Models::Instance().OpenEmpty("large")) {
     const auto log = daybook::store::NewMemoryEventStore();
     daybook::store::Batch batch;
     batch.epoch = *log->ClaimEpoch();
@@ -327,48 +274,24 @@ class LargeClient {
       const events::v1::BeneficiaryRegistered e = SampleBeneficiary(i * kClients);
       Append<Beneficiary>(*log, batch, e.id(), {e}, i % 64 == 0 || i == beneficiaries);
     }
-    Build(*log, *models_, version);
+    Build(*log, *models_);
   }
   daybook::projection::ReadModel Model(std::string_view name) const {
     return *daybook::projection::ReadModel::Open(*models_, name);
   }
 
   const int beneficiaries_;
-  const int version_;
   const std::unique_ptr<daybook::store::KeyValue> models_;
 };
 
-// Arguments of these: how many beneficiaries the client has, and the version.
+// Argument: how many beneficiaries the client has.
 void CompatLastPage(benchmark::State& bench) {
-  const CompatQuery query =
-      LargeClient::Of(static_cast<int>(bench.range(0)), static_cast<int>(bench.range(1))).Compat();
+  const CompatQuery query = LargeClient::Of(static_cast<int>(bench.range(0))).Compat();
   const auto last = static_cast<std::uint64_t>(bench.range(0) / 50);
   for (auto _ : bench) benchmark::DoNotOptimize(PageBody(query, 0, last));
   bench.counters["bytes"] = static_cast<double>(PageBody(query, 0, last).size());
 }
-
-void SearchWithoutHit(benchmark::State& bench, const ListFilter& filter) {
-  const ListQuery query = LargeClient::Of(static_cast<int>(bench.range(0)), static_cast<int>(bench.range(1))).List();
-  ListRequest request;
-  request.filter = filter;
-  request.filter.client_id = "EBPCLI100000";
-  for (auto _ : bench) {
-    std::string out;
-    DAYBOOK_CHECK(query.AppendTo(request, out)->items == 0, "expected no results");
-    benchmark::DoNotOptimize(out.data());
-  }
-}
-void SearchIban(benchmark::State& bench) { SearchWithoutHit(bench, {.iban = "GB29NWBK60161331926819"}); }
-void SearchInactive(benchmark::State& bench) { SearchWithoutHit(bench, {.status = ListFilter::Status::kInactive}); }
-void SearchName(benchmark::State& bench) { SearchWithoutHit(bench, {.q = "nobody"}); }
-
-void EachSizeAndVersion(benchmark::internal::Benchmark* bench) {
-  bench->ArgsProduct({{500, 5'000, 50'000}, {1, 2}})->Unit(benchmark::kMicrosecond);
-}
-BENCHMARK(CompatLastPage)->Apply(EachSizeAndVersion);
-BENCHMARK(SearchIban)->Apply(EachSizeAndVersion);
-BENCHMARK(SearchInactive)->Apply(EachSizeAndVersion);
-BENCHMARK(SearchName)->Apply(EachSizeAndVersion);
+BENCHMARK(CompatLastPage)->Arg(500)->Arg(5'000)->Arg(50'000)->Unit(benchmark::kMicrosecond);
 
 }  // namespace
 }  // namespace beneficiary

@@ -5,13 +5,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "beneficiary/migration/capture/bos.h"
-#include "beneficiary/processes/beneficiary_app.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/capture/internal/executor_sink.h"
 #include "daybook/capture/internal/instance_gateway.h"
 #include "daybook/cdc/internal/change_record.h"
 #include "daybook/cdc/internal/record_file.h"
 #include "daybook/store/rocks/rocks_key_value.h"
+#include "scenarios/beneficiary_app.h"
 #include "scenarios/scenarios.h"
 
 namespace daybook::bench {
@@ -84,7 +84,7 @@ double ThroughService(const Settings& settings) {
   std::uint64_t records = 0;
   for (int i = 0; i < kRepeats; ++i) {
     const std::string directory = NewDirectory(settings);
-    auto engine = beneficiary::BeneficiaryApp().Open({.data_dir = directory});
+    auto engine = BeneficiaryApp().Open({.data_dir = directory});
     DAYBOOK_CHECK(engine.ok(), engine.status().ToString());
     daybook::capture::ExecutorSink sink((*engine)->router(), beneficiary::Bos().actor());
     const auto began = std::chrono::steady_clock::now();

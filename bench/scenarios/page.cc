@@ -1,4 +1,4 @@
-#include <memory>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -7,21 +7,19 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/synchronization/blocking_counter.h"
-#include "beneficiary/api/rest.h"
-#include "beneficiary/api/service.h"
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/identity.h"
+#include "beneficiary/migration/compat/compat.h"
 #include "beneficiary/migration/merge/bos_ids.h"
 #include "beneficiary/migration/merge/client.h"
-#include "beneficiary/processes/beneficiary_app.h"
-#include "beneficiary/read_models/queries.h"
+#include "daybook/base/clock.h"
 #include "daybook/base/internal/check.h"
 #include "daybook/base/strings.h"
 #include "daybook/base/uuid_source.h"
-#include "daybook/http/server.h"
 #include "floors/bare_beast.h"
 #include "harness/http_load.h"
 #include "micro/samples.h"
+#include "scenarios/beneficiary_app.h"
 #include "scenarios/scenarios.h"
 
 namespace daybook::bench {
@@ -55,18 +53,23 @@ void Sync(daybook::app::Engine& engine, int client, absl::BlockingCounter& open)
   }
 }
 
-std::unique_ptr<daybook::app::Engine> Filled(const Settings& settings) {
-  auto engine = beneficiary::BeneficiaryApp().Open({.data_dir = NewDirectory(settings)});
+// Stores all clients in the directory, and returns the body of one client's page.
+std::string Fill(const App& app, const std::string& directory) {
+  auto engine = app.Open({.data_dir = directory});
   DAYBOOK_CHECK(engine.ok(), engine.status().ToString());
   for (int client = 0; client < kClients; ++client) {
     absl::BlockingCounter open(kPerClient + 1);
     Sync(**engine, client, open);
     open.Wait();
   }
-  const absl::Status shown = (*engine)->models().WaitUntil(beneficiary::CompatProjection::kName,
-                                                           (*engine)->store().DurableWatermark(), absl::Minutes(1));
+  projection::ProjectionRunner& models = (*engine)->models();
+  const absl::Status shown = models.WaitUntil(models.Names(), (*engine)->store().DurableWatermark(), absl::Minutes(1));
   DAYBOOK_CHECK(shown.ok(), shown.ToString());
-  return *std::move(engine);
+  std::string body;
+  const auto total = beneficiary::CompatQuery(*models.Model(beneficiary::CompatProjection::kName))
+                         .AppendTo({.instance = "uk", .client_id = ClientRef(1)}, body);
+  DAYBOOK_CHECK(total.ok() && *total == kPerClient, "the page does not contain all of the client's beneficiaries");
+  return body;
 }
 
 std::string Get(int client) {
@@ -74,19 +77,26 @@ std::string Get(int client) {
                       "&page=1&page_size=50 HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");
 }
 
+// A service refuses reads until its read models have caught up.
+void WaitUntilServed(std::uint16_t port) {
+  const std::string request = Get(0);
+  const auto next = [&](std::uint64_t) -> std::string_view { return request; };
+  const absl::Duration until = MonotonicNow() + absl::Minutes(1);
+  while (RunHttpLoad({.port = port, .connections = 1, .duration = absl::Milliseconds(50)}, next).errors > 0) {
+    DAYBOOK_CHECK(MonotonicNow() < until, "the service does not serve the page");
+  }
+}
+
 }  // namespace
 
 void BenchPage(const Settings& settings, Report& report) {
-  const auto engine = Filled(settings);
-  beneficiary::Service service(*engine, {.compat_instance = "uk"});
-  http::ServerOptions options;
-  options.address = "127.0.0.1:0";
-  auto server = http::Server::Start(beneficiary::api::MakeRouter(service, {}), options);
-  DAYBOOK_CHECK(server.ok(), server.status().ToString());
-  std::string body;
-  const auto total =
-      beneficiary::Queries(engine->models()).compat().AppendTo({.instance = "uk", .client_id = ClientRef(1)}, body);
-  DAYBOOK_CHECK(total.ok() && *total == kPerClient, "the page does not contain all of the client's beneficiaries");
+  const App app = BeneficiaryApp();
+  const std::string directory = NewDirectory(settings);
+  const std::string body = Fill(app, directory);
+  const auto service = app.Start(app::Settings::ForTests(directory));
+  DAYBOOK_CHECK(service.ok(), service.status().ToString());
+  const std::uint16_t port = (*service)->http_port();
+  WaitUntilServed(port);
   const BareBeast bare({body});
   std::vector<std::string> requests;
   for (int client = 0; client < kClients; ++client) requests.push_back(Get(client * 7919 % kClients));
@@ -102,8 +112,7 @@ void BenchPage(const Settings& settings, Report& report) {
     row = MeasurePairs(
         std::move(row), settings.rounds,
         [&] {
-          last = RunHttpLoad({.port = (*server)->port(), .connections = connections, .duration = settings.duration},
-                             request);
+          last = RunHttpLoad({.port = port, .connections = connections, .duration = settings.duration}, request);
           DAYBOOK_CHECK(last.errors == 0, "a request failed");
           return last.per_second;
         },
@@ -115,7 +124,6 @@ void BenchPage(const Settings& settings, Report& report) {
     row.p99_us = last.p99_us;
     report.Add(std::move(row));
   }
-  DAYBOOK_CHECK((*server)->Drain(absl::Seconds(5)).ok(), "the server did not drain");
 }
 
 }  // namespace daybook::bench

@@ -22,9 +22,9 @@ if(TARGET beneficiary AND TARGET beneficiary-switch AND TARGET payee AND TARGET 
                    $<TARGET_FILE:transfers> $<TARGET_FILE:beneficiary> $<TARGET_FILE:beneficiary-switch>)
   set_tests_properties(docs.generated_pages PROPERTIES TIMEOUT 300 LABELS system)
 endif()
-if(TARGET beneficiary::topics)
+if(TARGET beneficiary::client_topics)
   daybook_test(docs_standards_test SOURCES standards_test.cc
-    DEPS beneficiary::capture beneficiary::topics daybook::bus daybook::http)
+    DEPS beneficiary::capture beneficiary::client_topics daybook::bus daybook::http)
   target_compile_definitions(docs_standards_test PRIVATE DAYBOOK_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 endif()
 if(TARGET payee_service)

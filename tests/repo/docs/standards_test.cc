@@ -17,12 +17,13 @@
 #include "absl/strings/str_split.h"
 #include "absl/synchronization/mutex.h"
 #include "beneficiary/commands/v1/commands.pb.h"
+#include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/identity.h"
 #include "beneficiary/migration/capture/bos.h"
 #include "beneficiary/migration/capture/bos_mapping.h"
 #include "beneficiary/migration/client_topics.h"
 #include "beneficiary/migration/merge/bos_ids.h"
-#include "beneficiary/processes/aggregates.h"
+#include "beneficiary/migration/merge/client.h"
 #include "beneficiary/topics.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/uuid_source.h"
@@ -45,9 +46,11 @@ constexpr absl::Duration kLimit = absl::Seconds(60);
 
 daybook::App Aggregates() {
   daybook::App app({.name = "beneficiary"});
-  AddAggregates(app);
+  app.Add<Beneficiary>({.snapshots = daybook::runtime::SnapshotPolicy::Recommended()}).Add<Client>();
   return app;
 }
+
+daybook::topics::KafkaTopics AllTopics() { return WithClientTopics(BeneficiaryTopics()); }
 
 std::string Page(const std::string& name) {
   std::ifstream file(absl::StrCat(DAYBOOK_SOURCE_DIR, "/", name));
@@ -89,7 +92,7 @@ TEST(StandardsTest, TopicsAreMadeAsThePageSays) {
     said[Quoted(row[0]).at(0)] = absl::StrCat(row[3], " ", row[4]);
   }
   std::map<std::string, std::string> made;
-  for (const bus::TopicSpec& spec : TopicsOf(Aggregates(), BeneficiaryTopics())) {
+  for (const bus::TopicSpec& spec : TopicsOf(Aggregates(), AllTopics())) {
     const std::string settings = absl::StrJoin(spec.config, ",", absl::PairFormatter("="));
     made[spec.topic] =
         absl::StrCat(spec.partitions, settings.empty() ? " the broker's default" : absl::StrCat(" `", settings, "`"));
@@ -100,12 +103,12 @@ TEST(StandardsTest, TopicsAreMadeAsThePageSays) {
 TEST(StandardsTest, GatewayAndCommandServiceMeanTheSameTopics) {
   std::vector<std::string> written;
   for (const auto& [category, topic] : Bos().command_topics) written.push_back(topic);
-  EXPECT_EQ(BeneficiaryTopics().command_topics, written);
+  EXPECT_EQ(AllTopics().command_topics, written);
 }
 
 // Whichever of the two comes first makes them, and the other one must not find fault with it.
 TEST(StandardsTest, TheGatewayMakesCommandTopicsAsTheCommandServiceDemandsThem) {
-  for (const bus::TopicSpec& spec : TopicsOf(Aggregates(), BeneficiaryTopics())) {
+  for (const bus::TopicSpec& spec : TopicsOf(Aggregates(), AllTopics())) {
     if (spec.topic != kBeneficiaryCommands && spec.topic != kClientCommands) continue;
     EXPECT_EQ(LiveGatewayOptions().command_partitions, spec.partitions) << spec.topic;
     EXPECT_TRUE(spec.config.empty()) << spec.topic;
@@ -136,7 +139,7 @@ Headers HeadersOf(std::span<const bus::Header> headers) {
 class EnvelopesTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    side_ = std::make_unique<TopicService>(Aggregates(), BeneficiaryTopics(), *bus_);
+    side_ = std::make_unique<TopicService>(Aggregates(), AllTopics(), *bus_);
     ASSERT_TRUE(Eventually([&] { return side_->stages().Readiness().ok(); }));
     auto consumer = bus_->NewConsumer({.name = "test"});
     ASSERT_TRUE(consumer.ok()) << consumer.status();

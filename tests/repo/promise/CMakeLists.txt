@@ -53,7 +53,7 @@ set_tests_properties(promise.kept_stack_test promise.kept_cluster_test promise.k
 set_tests_properties(promise.kept_lake_test PROPERTIES TIMEOUT 900)  # its first run downloads packages
 
 add_executable(promise_contracts contracts.cc)
-target_link_libraries(promise_contracts PRIVATE beneficiary::topics daybook::cluster daybook_warnings)
+target_link_libraries(promise_contracts PRIVATE beneficiary::client_topics daybook::cluster daybook_warnings)
 if(NOT TARGET daybook_tool)
   return()
 endif()

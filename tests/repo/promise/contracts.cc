@@ -5,8 +5,9 @@
 #include <iostream>
 #include <string>
 
+#include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/migration/client_topics.h"
-#include "beneficiary/processes/aggregates.h"
+#include "beneficiary/migration/merge/client.h"
 #include "beneficiary/topics.h"
 #include "daybook/app/app.h"
 #include "daybook/cluster/internal/journal_topic.h"
@@ -80,8 +81,9 @@ int main() {
     Print(*file);
   }
   daybook::App app({.name = "beneficiary"});
-  beneficiary::AddAggregates(app);
-  for (const TopicSpec& topic : daybook::topics::TopicsOf(app, beneficiary::BeneficiaryTopics())) Print(topic);
+  app.Add<beneficiary::Beneficiary>().Add<beneficiary::Client>();
+  const auto topics = beneficiary::WithClientTopics(beneficiary::BeneficiaryTopics());
+  for (const TopicSpec& topic : daybook::topics::TopicsOf(app, topics)) Print(topic);
   Print(daybook::cluster::JournalTopic("beneficiary.journal", 4, 3));
   return 0;
 }

@@ -2,7 +2,7 @@
 if(NOT DAYBOOK_BUILD_EXAMPLES OR NOT DAYBOOK_BUILD_API)
   return()
 endif()
-set(schemas daybook::codec daybook::proto beneficiary::proto archive_proto tables_proto)
+set(schemas daybook::codec daybook::proto beneficiary::proto beneficiary::api_proto archive_proto tables_proto)
 add_executable(schema_snapshot schema_snapshot.cc)
 target_link_libraries(schema_snapshot PRIVATE daybook_warnings ${schemas})
 daybook_test(schema_compat_test SOURCES schema_compat_test.cc DEPS ${schemas})

@@ -6,7 +6,9 @@
 #include "archive/v1/replay.pb.h"
 #include "archive/v1/subject.pb.h"
 #include "beneficiary/commands/v1/commands.pb.h"
+#include "beneficiary/conflicts/v1/conflicts.pb.h"
 #include "beneficiary/events/v1/events.pb.h"
+#include "beneficiary/rows/v1/rows.pb.h"
 #include "beneficiary/screening/v1/screening.pb.h"
 #include "beneficiary/state/v1/state.pb.h"
 #include "beneficiary/types/v1/types.pb.h"
@@ -37,6 +39,8 @@ inline google::protobuf::FileDescriptorSet StoredSchemas() {
       beneficiary::commands::v1::RegisterBeneficiary::descriptor()->file(),
       beneficiary::screening::v1::State::descriptor()->file(),
       beneficiary::write_back::v1::State::descriptor()->file(),
+      beneficiary::rows::v1::Detail::descriptor()->file(),
+      beneficiary::conflicts::v1::Conflict::descriptor()->file(),
       archive::v1::Kept::descriptor()->file(),
       archive::v1::ReplayState::descriptor()->file(),
       tables::v1::Plan::descriptor()->file(),

@@ -24,3 +24,18 @@ add_subdirectory(migration)
 if(DAYBOOK_BUILD_TESTS AND DAYBOOK_BUILD_API)
   add_subdirectory(api/tests)
 endif()
+
+if(DAYBOOK_BUILD_TESTS AND DAYBOOK_BUILD_API)
+  # One executable tests all read models, to save build time.
+  daybook_test(beneficiary_read_models_test
+    SOURCES read_models/tests/fixtures_test.cc read_models/tests/format_test.cc read_models/tests/history_test.cc
+            read_models/tests/partitions_test.cc read_models/tests/queries_test.cc read_models/tests/swift_text_test.cc
+            migration/compat/tests/compat_fixtures_test.cc migration/compat/tests/compat_format_test.cc
+            migration/compat/tests/compat_history_test.cc migration/compat/tests/compat_query_test.cc
+            migration/compat/tests/deep_pages_test.cc migration/compat/tests/render_test.cc
+            migration/conflicts/tests/conflict_list_test.cc
+    DEPS beneficiary::migration beneficiary_fixture_set daybook::erasure daybook::http_testing daybook::rocks
+         daybook::testing Boost::json
+    SLOW *FixtureTest.*:HistoryTest.V1*:QueriesTest.APageOfLarge*:QueriesTest.ALargeClient*:*.AClientsOldConflict*)
+  target_compile_definitions(beneficiary_read_models_test PRIVATE BENEFICIARY_DIR="${CMAKE_CURRENT_SOURCE_DIR}")
+endif()

@@ -9,6 +9,12 @@ add_library(beneficiary_client_topics STATIC client_topics.cc)
 add_library(beneficiary::client_topics ALIAS beneficiary_client_topics)
 target_link_libraries(beneficiary_client_topics PUBLIC beneficiary::topics PRIVATE daybook_warnings)
 
+if(DAYBOOK_BUILD_TESTS)
+  daybook_test(beneficiary_topics_test
+    SOURCES tests/topics_test.cc
+    DEPS beneficiary::client_topics daybook::testing daybook::testing_bus)
+endif()
+
 if(NOT DAYBOOK_BUILD_API)
   return()
 endif()
@@ -37,3 +43,13 @@ add_executable(beneficiary main.cc)
 set_target_properties(beneficiary PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/examples/beneficiary)
 target_link_libraries(beneficiary PRIVATE beneficiary::migration daybook_warnings)
 daybook_use_jemalloc(beneficiary)
+
+if(DAYBOOK_BUILD_TESTS)
+  # From recorded change records to the API, in one process.
+  daybook_test(e2e_fixtures_test
+    SOURCES tests/e2e_fixtures_test.cc
+    DEPS beneficiary::capture beneficiary::migration beneficiary_fixture_set cdc_fixtures daybook::http_testing
+         daybook::erasure daybook::rocks daybook::testing Boost::json
+    SLOW *
+    TIMEOUT 600)
+endif()

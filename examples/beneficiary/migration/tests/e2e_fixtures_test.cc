@@ -4,15 +4,13 @@
 
 #include <iostream>
 #include <memory>
-#include <optional>
 #include <random>
 #include <string>
 #include <vector>
 
 #include "beneficiary/migration/capture/bos.h"
 #include "beneficiary/migration/capture/tests/fixtures.h"
-#include "beneficiary/processes/beneficiary_app.h"
-#include "beneficiary/read_models/queries.h"
+#include "beneficiary/read_models/tests/expect_served.h"
 #include "beneficiary/read_models/tests/fixture_set.h"
 #include "daybook/base/hash.h"
 #include "daybook/capture/internal/executor_sink.h"
@@ -33,20 +31,17 @@ using daybook::cdc_test::GetFixture;
 constexpr absl::Duration kLimit = absl::Seconds(120);
 constexpr std::size_t kRecordsPerBatch = 500;
 
-// A whole service without its edges; everything in `data_dir`, or in memory if that is "".
+// The whole app with a gateway, both in `data_dir`. If that is "", nothing outlasts the service.
 class Service {
  public:
-  Service(const std::string& data_dir, const std::string& instance) {
-    auto engine = BeneficiaryApp().Open({.data_dir = data_dir});
-    EXPECT_TRUE(engine.ok()) << engine.status();
-    engine_ = *std::move(engine);
-    queries_.emplace(engine_->models());
+  Service(const std::string& data_dir, const std::string& instance)
+      : app_((data_dir.empty() ? scratch_.path() : data_dir) + "/app") {
     if (data_dir.empty()) {
       rows_ = daybook::store::NewMemoryKeyValue();
     } else {
       rows_ = *daybook::store::OpenRocksKeyValue({.path = data_dir + "/gateway"});
     }
-    sink_ = std::make_unique<ExecutorSink>(engine_->router(), Bos().actor());
+    sink_ = std::make_unique<ExecutorSink>(app_.engine().router(), Bos().actor());
     // Dead letters need a place, and no set has any.
     absl::StatusOr<std::unique_ptr<InstanceGateway>> gateway = InstanceGateway::Open(
         {.database = &Bos(), .data_dir = letters_.path(), .instance = instance}, rows_.get(), sink_.get());
@@ -54,8 +49,7 @@ class Service {
     gateway_ = *std::move(gateway);
   }
 
-  daybook::app::Engine& engine() { return *engine_; }
-  const Queries& queries() const { return *queries_; }
+  ServedApp& app() { return app_; }
   InstanceGateway& gateway() { return *gateway_; }
 
   absl::Status Ingest(const std::vector<cdc::Record>& records) {
@@ -67,14 +61,10 @@ class Service {
     return gateway_->engine().Drain(kLimit);
   }
 
-  absl::Status WaitUntilShown() {
-    return engine_->models().WaitUntil(engine_->models().Names(), engine_->store().DurableWatermark(), kLimit);
-  }
-
  private:
   daybook::testing::TemporaryDirectory letters_;
-  std::unique_ptr<daybook::app::Engine> engine_;
-  std::optional<Queries> queries_;
+  daybook::testing::TemporaryDirectory scratch_;
+  ServedApp app_;
   std::unique_ptr<daybook::store::KeyValue> rows_;
   std::unique_ptr<ExecutorSink> sink_;
   std::unique_ptr<InstanceGateway> gateway_;
@@ -86,39 +76,16 @@ using daybook::cdc_test::Repeated;
 class EndToEndFixtureTest : public ::testing::TestWithParam<const char*> {
  protected:
   void ExpectServedAsBosDoes(Service& service) {
-    const absl::Status shown = service.WaitUntilShown();
-    ASSERT_TRUE(shown.ok()) << shown;
-    ExpectDefinitive(service);
-    ExpectCompat(service);
-  }
-
-  void ExpectDefinitive(Service& service) {
-    std::map<std::string, std::vector<std::string>> by_client;
-    for (const FixtureSet::Definitive& b : set_.definitive) {
-      const absl::StatusOr<Detail> detail = service.queries().detail().Get(b.id);
-      ASSERT_TRUE(detail.ok()) << detail.status();
-      ASSERT_EQ(WithoutVersion(detail->json), b.json) << OtherThanBos();
-      if (!b.registered.removed()) by_client[b.registered.client_id()].push_back(detail->json);
-    }
-    for (const auto& [client_id, elements] : by_client) {
-      std::string expected, listed;
-      for (const std::string& element : elements) expected += (expected.empty() ? "" : ",") + element;
-      ListRequest request;
-      request.filter.client_id = client_id;
-      request.limit = 200;
-      ASSERT_TRUE(service.queries().list().AppendItemsTo(request, listed).ok());
-      ASSERT_EQ(listed, expected) << "no beneficiary more and none less, by id" << OtherThanBos();
-    }
-  }
-
-  void ExpectCompat(Service& service) {
+    ServedApp& app = service.app();
+    ASSERT_NO_FATAL_FAILURE(app.WaitUntilShown());
+    ExpectV1AsRecorded(app, set_, 200);
     for (const FixtureSet::CompatPage& page : set_.compat) {
-      std::string body;
-      const absl::StatusOr<std::uint64_t> total = service.queries().compat().AppendTo(
-          {.instance = set_.instance, .client_id = page.client_id, .page = page.page}, body);
-      ASSERT_TRUE(total.ok()) << total.status();
-      ASSERT_EQ(*total, page.total) << OtherThanBos();
-      ASSERT_EQ(daybook::ToHex(daybook::Sha256(body)), page.sha256) << page.client_id << "\n" << body << OtherThanBos();
+      const ServedApp::Reply reply =
+          app.Get("/client/beneficiaries?client_id=" + page.client_id + "&page=" + std::to_string(page.page));
+      ASSERT_EQ(reply.status, 200) << reply.body;
+      ASSERT_EQ(reply.Header("X-Total-Count"), std::to_string(page.total)) << OtherThanBos();
+      ASSERT_EQ(daybook::ToHex(daybook::Sha256(reply.body)), page.sha256) << page.client_id << "\n"
+                                                                          << reply.body << OtherThanBos();
     }
   }
 
@@ -133,12 +100,12 @@ TEST_P(EndToEndFixtureTest, TheFileIsServedAsBosServesItAndASecondTimeChangesNot
     ASSERT_EQ(service.gateway().IngestFile(fixture_.path), absl::OkStatus());
     ExpectServedAsBosDoes(service);
     const std::uint64_t commands = service.gateway().counters().commands;
-    const daybook::Position end = service.engine().store().DurableWatermark();
+    const daybook::Position end = service.app().engine().store().DurableWatermark();
     EXPECT_GE(commands, set_.definitive.size());
 
     ASSERT_EQ(service.gateway().IngestFile(fixture_.path), absl::OkStatus());
     EXPECT_EQ(service.gateway().counters().commands, commands) << Repeated();
-    EXPECT_EQ(service.engine().store().DurableWatermark(), end) << Repeated();
+    EXPECT_EQ(service.app().engine().store().DurableWatermark(), end) << Repeated();
   }
   Service again(directory.path(), set_.instance);
   ExpectServedAsBosDoes(again);

@@ -14,7 +14,6 @@
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/migration/client_topics.h"
 #include "beneficiary/migration/merge/client.h"
-#include "beneficiary/processes/aggregates.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/uuid_source.h"
 #include "daybook/bus/internal/command_record.h"
@@ -43,8 +42,8 @@ class TopicsTest : public ::testing::Test {
 
   void Start() {
     daybook::App app({.name = "beneficiary"});
-    AddAggregates(app);
-    side_ = std::make_unique<TopicService>(app, BeneficiaryTopics(), *bus_);
+    app.Add<Beneficiary>({.snapshots = daybook::runtime::SnapshotPolicy::Recommended()}).Add<Client>();
+    side_ = std::make_unique<TopicService>(app, WithClientTopics(BeneficiaryTopics()), *bus_);
   }
 
   static bus::BusCommand CommandOf(const daybook::StreamId& stream, const google::protobuf::Message& message) {

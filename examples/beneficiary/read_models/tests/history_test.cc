@@ -1,167 +1,148 @@
-// Random histories: whatever happens to the beneficiaries, the read models are what the states say, and a rebuild from
-// zero gives the same bytes.
-#include <gmock/gmock.h>
+// Random histories: whatever happens to the beneficiaries, /v1 is what their states say, and a rebuild from the first
+// event gives the same rows.
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <random>
-#include <tuple>
 
-#include "beneficiary/migration/compat/render.h"
+#include "absl/strings/str_cat.h"
 #include "beneficiary/read_models/tests/random_commands.h"
+#include "beneficiary/read_models/tests/served_app.h"
 #include "beneficiary/read_models/tests/view_log.h"
 
 namespace beneficiary {
 namespace {
 
-using State = state::v1::BeneficiaryState;
-
-class History {
+// Compares /v1 with the states that random commands have led to.
+class NaiveDirectory {
  public:
-  History(std::uint32_t seed, ViewLog& log) : commands_(seed), log_(log) {
-    for (const std::string& client : RandomCommands::kClients) log_.ListClient("uk", client);
-  }
+  using State = state::v1::BeneficiaryState;
+  using Known = RandomCommands::Known;
 
-  void Step() {
-    const RandomCommands::Command command = commands_.Next();
-    log_.Append(command.id, command.events);
-  }
+  NaiveDirectory(RandomCommands& commands, ServedApp& app) : commands_(commands), app_(app) {}
 
-  void CheckLists(const ListQuery& query) {
-    for (const std::string& client : RandomCommands::kClients) {
-      ListRequest request;
-      request.filter.client_id = client;
-      if (Below(2) == 0) request.filter.currency = RandomCommands::kCurrencies[Below(2)];
-      if (Below(2) == 0) request.filter.iban = RandomCommands::kIbans[Below(3)];
-      if (Below(3) == 0) request.filter.status = static_cast<ListFilter::Status>(Below(3));
-      if (Below(3) == 0) request.filter.q = "NAME " + std::to_string(Below(3));
-      request.limit = 1 + Below(5);
-      const std::string seen = AllPages(
-          request, [&](const ListRequest& next, std::string& page) { return query.AppendItemsTo(next, page); });
-      ASSERT_EQ(seen, Expected([&](const State& s) { return Listed(s, request.filter); }));
+  void CheckDetails() {
+    for (const auto& [id, known] : commands_.known()) {
+      const ServedApp::Reply reply = app_.Get("/v1/beneficiaries/" + id);
+      ASSERT_EQ(reply.status, Exists(known.state) ? 200 : 404) << reply.body;
+      if (!Exists(known.state)) continue;
+      ASSERT_EQ(SummaryOfJson(boost::json::parse(reply.body)), Summary(known));
+      bodies_[id] = reply.body;
+      const ServedApp::Reply restricted = app_.Get("/v1/beneficiaries/" + id, "C1,C3");
+      ASSERT_EQ(restricted.status, known.state.client_id() == "C2" ? 403 : 200) << restricted.body;
     }
   }
 
-  void CheckReviews(const ListQuery& query) {
-    const auto may_read = [](std::string_view client_id) { return client_id != "C2"; };
-    ReviewsRequest request{.may_read = may_read, .limit = static_cast<std::size_t>(1 + Below(5)), .cursor = ""};
-    const std::string seen = AllPages(request, [&](const ReviewsRequest& next, std::string& page) {
-      std::string framed;
-      const absl::StatusOr<ListPage> result = query.AppendReviewsTo(next, framed);
-      const std::size_t begin = framed.find('[') + 1;
-      page = framed.substr(begin, framed.rfind(']') - begin);
-      return result;
+  // Call CheckDetails first: a list's items must be the bytes that it has read.
+  void CheckList(const std::string& client) {
+    const std::string status = Sometimes({"active", "inactive", "deleted"});
+    const std::string instance = Sometimes({"uk", "daybook"});
+    const std::string currency = Sometimes(RandomCommands::kCurrencies);
+    const std::string country = Sometimes(RandomCommands::kCountries);
+    const std::string iban = Sometimes(RandomCommands::kIbans);
+    const std::string digit = Sometimes({"0", "1", "2"});
+    std::string list = absl::StrCat("/v1/clients/", client, "/beneficiaries?limit=", 1 + commands_.Below(5));
+    const auto add = [&](const char* prefix, const std::string& value) { list += value.empty() ? "" : prefix + value; };
+    add("&status=", status);
+    add("&instance=", instance);
+    add("&currency=", currency);
+    add("&bank_country=", country);
+    add("&iban=", iban);
+    add("&q=NAME%20", digit);
+    const std::string expected = Expected([&](const State& s) {
+      const auto any = [&](auto matches) { return std::ranges::any_of(s.bank_accounts(), matches); };
+      return s.client_id() == client && (status.empty() ? !s.removed() : status == StatusOf(s)) &&
+             (instance.empty() || (instance == "uk") == (s.origin().system() == "bos")) &&
+             (currency.empty() || any([&](const auto& a) { return a.currency() == currency; })) &&
+             (country.empty() || any([&](const auto& a) { return a.bank().country_code() == country; })) &&
+             (iban.empty() || any([&](const auto& a) { return a.active() && a.iban() == iban; })) &&
+             (digit.empty() || s.details().name()[5] == digit[0]);  // "Name 1" or "name 1!"
     });
-    ASSERT_EQ(seen, Expected([&](const State& s) {
-                return !s.removed() && !s.screening().review().empty() && may_read(s.client_id());
-              }));
+    ASSERT_EQ(app_.AllPages(list, commands_.Below(2) == 0 ? "*" : client).items_json, expected) << list;
   }
 
-  void CheckCompat(const CompatQuery& query) {
-    for (const std::string& client : RandomCommands::kClients) {
-      const std::string iban = Below(2) == 0 ? RandomCommands::kIbans[Below(3)] : "";
-      const std::vector<const State*> visible = Visible(client, iban);
-      const std::uint64_t page_size = 1 + Below(7);
-      for (std::uint64_t page = 1; page <= visible.size() / page_size + 2; ++page) {
-        std::string expected = "[";
-        for (std::size_t i = (page - 1) * page_size; i < std::min<std::size_t>(page * page_size, visible.size()); ++i) {
-          if (expected.size() > 1) expected += ',';
-          AppendCompatJson(*visible[i], expected);
-        }
-        std::string body;
-        const absl::StatusOr<std::uint64_t> total = query.AppendTo(
-            {.instance = "uk", .client_id = client, .page = page, .page_size = page_size, .iban = iban}, body);
-        ASSERT_TRUE(total.ok()) << total.status();
-        ASSERT_EQ(*total, visible.size());
-        ASSERT_EQ(body, expected + "]");
-      }
-    }
+  void CheckReviews(const std::string& readable) {
+    const std::string list = absl::StrCat("/v1/screening-reviews?limit=", 1 + commands_.Below(5));
+    ASSERT_EQ(app_.AllPages(list, readable).items_json, Expected([&](const State& s) {
+                return !s.removed() && !s.screening().review().empty() &&
+                       (readable == "*" || readable.contains(s.client_id()));
+              }))
+        << readable;
   }
 
  private:
-  int Below(int n) { return commands_.Below(n); }
+  static bool Exists(const State& s) { return s.lifecycle() == State::LIFECYCLE_REGISTERED; }
+  static std::string StatusOf(const State& s) { return s.removed() ? "deleted" : s.active() ? "active" : "inactive"; }
 
-  // The items of all pages from the first one.
-  template <class Request, class Read>
-  static std::string AllPages(Request request, Read read) {
-    std::string seen;
-    do {
-      std::string page;
-      const absl::StatusOr<ListPage> result = read(request, page);
-      EXPECT_TRUE(result.ok()) << result.status();
-      if (!result.ok()) break;
-      if (!page.empty()) seen += (seen.empty() ? "" : ",") + page;
-      request.cursor = result->next_cursor;
-    } while (!request.cursor.empty());
-    return seen;
-  }
-
-  template <class Is>
-  std::string Expected(Is is_wanted) {
-    std::string expected;
-    for (const auto& [id, known] : commands_.known()) {
-      if (known.state.lifecycle() != State::LIFECYCLE_REGISTERED || !is_wanted(known.state)) continue;
-      if (!expected.empty()) expected += ',';
-      AppendDefinitiveJson(known.state, daybook::Revision(known.revision), expected);
+  // The two summaries have what the random commands vary.
+  static boost::json::array Summary(const Known& known) {
+    const State& s = known.state;
+    boost::json::array out = {s.id(), s.client_id(), known.revision, StatusOf(s), s.details().name(), s.origin().id()};
+    for (const types::v1::BankAccount& a : s.bank_accounts()) {
+      out.push_back({a.id(), a.iban(), a.currency(), a.bank().country_code(), a.active() ? "active" : "inactive"});
     }
-    return expected;
+    return out;
   }
-
-  static bool Listed(const State& s, const ListFilter& filter) {
-    using Status = ListFilter::Status;
-    if (s.client_id() != filter.client_id) return false;
-    const Status status = s.removed() ? Status::kDeleted : s.active() ? Status::kActive : Status::kInactive;
-    if (filter.status ? status != *filter.status : status == Status::kDeleted) return false;
-    const auto any_account = [&s](auto matches) {
-      return std::any_of(s.bank_accounts().begin(), s.bank_accounts().end(), matches);
-    };
-    if (filter.currency && !any_account([&](const auto& a) { return a.currency() == *filter.currency; })) return false;
-    if (filter.iban && !any_account([&](const auto& a) { return a.active() && a.iban() == *filter.iban; })) {
-      return false;
+  static boost::json::array SummaryOfJson(const boost::json::value& b) {
+    boost::json::array out = {b.at("id"),     b.at("client_id"), b.at("version"),
+                              b.at("status"), b.at("name"),      b.at("origin").at("id")};
+    for (const boost::json::value& a : b.at("bank_accounts").as_array()) {
+      out.push_back({a.at("id"), a.at("iban"), a.at("currency"), a.at("bank").at("country_code"), a.at("status")});
     }
-    return !filter.q || s.details().name()[5] == filter.q->back();  // "Name 1" or "name 1!", and "NAME 1"
-  }
-
-  std::vector<const State*> Visible(const std::string& client, const std::string& iban) {
-    std::vector<const State*> out;
-    for (const auto& [id, known] : commands_.known()) {
-      const State& s = known.state;
-      if (s.lifecycle() != State::LIFECYCLE_REGISTERED || s.removed() || s.client_id() != client) continue;
-      const bool hit = std::any_of(s.bank_accounts().begin(), s.bank_accounts().end(),
-                                   [&](const auto& a) { return a.active() && a.iban() == iban; });
-      if (iban.empty() || hit) out.push_back(&s);
-    }
-    const auto order = [](const State* s) {
-      const bool here = s->origin().system() != "bos";
-      return std::make_tuple(here, here ? s->created_at_us() : std::stoll(s->origin().id()));
-    };
-    std::sort(out.begin(), out.end(), [&](const State* a, const State* b) { return order(a) < order(b); });
     return out;
   }
 
-  RandomCommands commands_;
-  ViewLog& log_;
+  // Returns one of the values, or more often "".
+  std::string Sometimes(const std::vector<std::string>& values) {
+    return commands_.Below(4) > 0 ? "" : values[commands_.Below(static_cast<int>(values.size()))];
+  }
+
+  std::string Expected(auto is_wanted) {
+    std::string items;
+    for (const auto& [id, known] : commands_.known()) {
+      if (Exists(known.state) && is_wanted(known.state)) items += (items.empty() ? "" : ",") + bodies_.at(id);
+    }
+    return items;
+  }
+
+  RandomCommands& commands_;
+  ServedApp& app_;
+  std::map<std::string, std::string> bodies_;
 };
 
-TEST(HistoryTest, TheReadModelsAreWhatTheStatesSayAndEqualARebuild) {
+void AppendRandom(RandomCommands& commands, EventWriter& log) {
+  for (int step = 0; step < 25; ++step) {
+    const RandomCommands::Command command = commands.Next();
+    log.Append(command.id, command.events);
+  }
+}
+
+TEST(HistoryTest, V1IsWhatTheStatesSay) {
   const std::uint32_t seed = std::random_device()();
   SCOPED_TRACE(::testing::Message() << "seed " << seed);
+  RandomCommands commands(seed);
+  ServedLog log;
+  for (int round = 0; round < 30; ++round) {
+    AppendRandom(commands, log);
+    if (round % 7 == 0) log.Restart();
+    NaiveDirectory naive(commands, log.Shown());
+    ASSERT_NO_FATAL_FAILURE(naive.CheckDetails());
+    for (int i = 0; i < 15; ++i) ASSERT_NO_FATAL_FAILURE(naive.CheckList(RandomCommands::kClients[i % 3]));
+    for (const char* readable : {"*", "C1,C3", "C2"}) ASSERT_NO_FATAL_FAILURE(naive.CheckReviews(readable));
+  }
+}
+
+TEST(HistoryTest, TheRowsEqualARebuild) {
+  const std::uint32_t seed = std::random_device()();
+  SCOPED_TRACE(::testing::Message() << "seed " << seed);
+  RandomCommands commands(seed);
   const std::unique_ptr<daybook::store::KeyValue> models = daybook::store::NewMemoryKeyValue();
   ViewLog log(*models);
-  History history(seed, log);
-  const CompatQuery cached = log.compat();
-  const CompatQuery uncached = log.compat({.page_cache_bytes_max = 0});
+  for (const std::string& client : RandomCommands::kClients) log.ListClient("uk", client);
   for (int round = 0; round < 30; ++round) {
-    for (int step = 0; step < 25; ++step) history.Step();
+    AppendRandom(commands, log);
     if (round % 7 == 0) log.Restart();
     log.WaitUntilShown();
-    history.CheckLists(log.list());
-    history.CheckLists(log.list(ListProjectionV1::kName));
-    history.CheckReviews(log.list());
-    history.CheckReviews(log.list(ListProjectionV1::kName));
-    history.CheckCompat(round % 2 == 0 ? cached : uncached);
-    history.CheckCompat(log.compat({}, CompatProjectionV1::kName));
-    if (::testing::Test::HasFatalFailure()) return;
   }
   const std::unique_ptr<daybook::store::KeyValue> rebuilt = daybook::store::NewMemoryKeyValue();
   daybook::projection::ProjectionRunner runner(log.store(), *rebuilt, {});

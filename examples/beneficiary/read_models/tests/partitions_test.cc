@@ -49,10 +49,8 @@ std::map<std::string, std::string> RowsAfter(const std::vector<std::vector<Step>
   }
   log.WaitUntilShown();
   std::map<std::string, std::string> rows = DumpModels(*models);
-  // Checkpoints name positions, and so does what compat.v1 holds.
-  std::erase_if(rows, [](const auto& row) {
-    return row.first.ends_with(std::string("/\0c", 3)) || row.first.starts_with(CompatProjectionV1::kName);
-  });
+  // Checkpoints name positions.
+  std::erase_if(rows, [](const auto& row) { return row.first.ends_with(std::string("/\0c", 3)); });
   return rows;
 }
 

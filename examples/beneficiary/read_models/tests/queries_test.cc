@@ -1,71 +1,21 @@
-// What the queries promise beyond the recordings: filters, cursors, order, moves, and what was created here.
+// What /v1 promises beyond the recordings: filters, cursors, order, moves, and unusual values.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <stop_token>
+#include <algorithm>
+#include <limits>
 #include <string>
-#include <thread>
+#include <utility>
 #include <vector>
 
-#include "beneficiary/read_models/tests/view_log.h"
-#include "daybook/base/reason.h"
-#include "daybook/base/uuid_source.h"
+#include "beneficiary/read_models/tests/samples.h"
+#include "beneficiary/read_models/tests/served_app.h"
 
 namespace beneficiary {
 namespace {
 
-using daybook::ReasonOf;
-using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
-using Ids = std::vector<std::string>;
-
-std::string IdOf(int n) { return daybook::NameBasedUuid(daybook::kUuidNamespaceDns, std::to_string(n)).ToString(); }
-
-types::v1::BankAccount Account(const std::string& id, const std::string& iban) {
-  types::v1::BankAccount account;
-  account.set_id(id);
-  account.set_legacy_id(id);
-  account.set_currency("EUR");
-  account.set_iban(iban);
-  account.mutable_bank()->set_country_code("ES");
-  account.set_active(true);
-  return account;
-}
-
-// A beneficiary of BOS instance "uk" with legacy id n.
-events::v1::BeneficiaryRegistered Legacy(int n, const std::string& client_id, const std::string& name = "Acme") {
-  events::v1::BeneficiaryRegistered e;
-  e.set_id(IdOf(n));
-  e.set_client_id(client_id);
-  e.mutable_details()->set_name(name);
-  e.mutable_details()->set_type(types::v1::ENTITY_TYPE_BUSINESS);
-  e.set_active(true);
-  e.mutable_origin()->set_system("bos");
-  e.mutable_origin()->set_instance("uk");
-  e.mutable_origin()->set_id(std::to_string(n));
-  return e;
-}
-
-events::v1::BeneficiaryRegistered CreatedHere(int n, const std::string& client_id) {
-  events::v1::BeneficiaryRegistered e = Legacy(n, client_id, "Local");
-  e.mutable_origin()->set_system("daybook");
-  e.mutable_origin()->clear_instance();
-  e.mutable_origin()->set_id(e.id());
-  e.set_created_at_us(1000 - n);
-  return e;
-}
-
-// The values of every `field` of a JSON array, in order.
-Ids ValuesOf(const std::string& field, const std::string& json) {
-  Ids out;
-  const std::string start = "{\"" + field + "\":\"";
-  for (std::size_t at = 0; (at = json.find(start, at)) != std::string::npos;) {
-    at += start.size();
-    out.push_back(json.substr(at, json.find('"', at) - at));
-  }
-  return out;
-}
 
 Ids Sorted(Ids ids) {
   std::sort(ids.begin(), ids.end());
@@ -74,103 +24,140 @@ Ids Sorted(Ids ids) {
 
 class QueriesTest : public ::testing::Test {
  protected:
-  Ids List(const ListFilter& filter) {
-    log_.WaitUntilShown();
-    ListRequest request;
-    request.filter = filter;
-    request.limit = 200;
-    std::string out;
-    const absl::StatusOr<ListPage> page = log_.list().AppendItemsTo(request, out);
-    EXPECT_TRUE(page.ok()) << page.status();
-    Ids ids;
-    for (const std::string& id : ValuesOf("id", out)) {
-      if (id.size() == 36) ids.push_back(id);
-    }
-    return ids;
+  using Filters = std::vector<std::pair<std::string, std::string>>;
+
+  static std::string ListOf(const std::string& client_id, int limit, const Filters& filters = {}) {
+    std::string list = "/v1/clients/" + client_id + "/beneficiaries?limit=" + std::to_string(limit);
+    for (const auto& [name, value] : filters) list += "&" + name + "=" + daybook::http::PercentEncode(value);
+    return list;
+  }
+  Ids List(const std::string& client_id, const Filters& filters = {}) {
+    return TextsOf(log_.Shown().AllPages(ListOf(client_id, 200, filters)), "id");
+  }
+  ServedApp::Reply Get(const std::string& below) { return log_.Shown().Get("/v1/beneficiaries/" + below); }
+  boost::json::value Detail(int n) { return boost::json::parse(Get(IdOf(n)).body); }
+
+  void ExpectRefused(const std::string& target, int status, const std::string& problem) {
+    const ServedApp::Reply reply = log_.Shown().Get(target);
+    EXPECT_EQ(reply.status, status) << target;
+    EXPECT_THAT(reply.body, HasSubstr("\"urn:daybook:problem:" + problem + '"')) << target;
   }
 
-  // Beneficiary ids of a page; "404" alone for an unknown client.
-  Ids Compat(CompatRequest request, std::uint64_t* total = nullptr) {
-    log_.WaitUntilShown();
-    std::string out;
-    const absl::StatusOr<std::uint64_t> result = compat_.AppendTo(request, out);
-    if (!result.ok()) {
-      EXPECT_EQ(ReasonOf(result.status()), "CLIENT_NOT_FOUND");
-      return {"404"};
-    }
-    if (total != nullptr) *total = *result;
-    return ValuesOf("beneficiary_id", out);
-  }
-
-  std::unique_ptr<daybook::store::KeyValue> models_ = daybook::store::NewMemoryKeyValue();
-  ViewLog log_{*models_};
-  CompatQuery compat_ = log_.compat();
+  ServedLog log_;
 };
 
 TEST_F(QueriesTest, APageOfLargeBeneficiariesEndsEarly) {
-  const std::string name(ListQuery::kPageBytesMax / 2, 'x');
+  constexpr std::size_t kPageBytesMax = 4 << 20;
   Ids all;
   for (int n = 1; n <= 5; ++n) {
-    log_.Append(IdOf(n), {Legacy(n, "C1", name)});
+    log_.Append(IdOf(n), {Legacy(n, "C1", std::string(kPageBytesMax / 2, 'x'))});
     all.push_back(IdOf(n));
   }
-  log_.WaitUntilShown();
-  for (const auto status : {std::optional<ListFilter::Status>(), std::optional(ListFilter::Status::kActive)}) {
-    ListRequest request;
-    request.filter.client_id = "C1";
-    request.filter.status = status;
+  for (const Filters& filters : {Filters(), Filters{{"status", "active"}}}) {
     Ids found;
+    ServedPage page;
     do {
-      std::string out;
-      const absl::StatusOr<ListPage> page = log_.list().AppendItemsTo(request, out);
-      ASSERT_TRUE(page.ok()) << page.status();
-      EXPECT_LT(out.size(), 2 * ListQuery::kPageBytesMax);
-      const Ids ids = ValuesOf("id", out);
-      EXPECT_EQ(ids.size(), page->items);
-      found.insert(found.end(), ids.begin(), ids.end());
-      request.cursor = page->next_cursor;
-    } while (!request.cursor.empty());
+      page = log_.Shown().Page(ListOf("C1", 50, filters), page.next_cursor);
+      EXPECT_LT(page.items_json.size(), 2 * kPageBytesMax);
+      for (const std::string& id : TextsOf(page, "id")) found.push_back(id);
+    } while (!page.next_cursor.empty());
     EXPECT_EQ(found, Sorted(all));
   }
+}
+
+TEST_F(QueriesTest, ALargeClientsRareMatchesAreOnTheFirstPageAndPagingReturnsEachOnce) {
+  const std::vector<Filters> searches = {{{"currency", "JPY"}},    {{"iban", "GB29NWBK60161331926819"}},
+                                         {{"status", "deleted"}},  {{"q", "zeb"}},
+                                         {{"q", "Acme Iberia Z"}}, {{"status", "deleted"}, {"currency", "EUR"}}};
+  std::vector<Ids> matches(searches.size());
+  Ids listed;
+  for (int n = 0; n < 5'000; ++n) {
+    const int rare = n % 1'000;
+    events::v1::BeneficiaryRegistered e = Legacy(n, "C1", rare == 3 ? "Zebra Ltd" : "Acme Iberia SL");
+    *e.add_bank_accounts() = Account("1", rare == 1 ? "GB29NWBK60161331926819" : "ES" + std::to_string(n));
+    if (rare == 0) e.mutable_bank_accounts(0)->set_currency("JPY");
+    if (rare == 4) e.add_aliases()->set_alias("Acme Iberia Zaragoza");
+    e.set_removed(rare == 2);
+    log_.Append(IdOf(n), {e});
+    if (rare < 5) matches[rare].push_back(IdOf(n));
+    (e.removed() ? matches[5] : listed).push_back(IdOf(n));
+  }
+  ServedApp& app = log_.Shown();
+  for (const char* const readable : {"*", "C1"}) {
+    for (std::size_t i = 0; i < searches.size(); ++i) {
+      SCOPED_TRACE(ListOf("C1", 50, searches[i]) + " for " + readable);
+      EXPECT_EQ(TextsOf(app.Page(ListOf("C1", 50, searches[i]), "", readable), "id"), Sorted(matches[i]));
+      EXPECT_EQ(TextsOf(app.AllPages(ListOf("C1", 2, searches[i]), readable), "id"), Sorted(matches[i]));
+    }
+  }
+  EXPECT_EQ(List("C1"), Sorted(listed));
+  EXPECT_EQ(List("C1", {{"instance", "uk"}}), Sorted(listed));
 }
 
 TEST_F(QueriesTest, DetailFollowsTheStreamUntilItIsPurged) {
   log_.Append(IdOf(1), {Legacy(1, "C1", "Acme")});
   log_.Append(IdOf(1), {events::v1::BeneficiaryRemoved()});
-  log_.WaitUntilShown();
-  absl::StatusOr<Detail> detail = log_.detail().Get(IdOf(1));
-  ASSERT_TRUE(detail.ok()) << detail.status();
-  EXPECT_EQ(detail->revision, daybook::Revision(2));
-  EXPECT_EQ(detail->status, Detail::Status::kDeleted);
-  EXPECT_THAT(detail->json, HasSubstr(R"("version":2,"status":"deleted")"));
+  EXPECT_THAT(Get(IdOf(1)).body, HasSubstr(R"("version":2,"status":"deleted")"));
   std::string upper = IdOf(1);
   for (char& c : upper) c = static_cast<char>(std::toupper(c));
-  EXPECT_TRUE(log_.detail().Get(upper).ok());
+  EXPECT_EQ(Get(upper).status, 200);
 
   log_.Append(IdOf(1), {events::v1::BeneficiaryPurged()});
-  log_.WaitUntilShown();
-  EXPECT_EQ(ReasonOf(log_.detail().Get(IdOf(1)).status()), "BENEFICIARY_NOT_FOUND");
-  EXPECT_EQ(log_.detail().Validation(IdOf(1)).status().code(), absl::StatusCode::kNotFound);
-  EXPECT_EQ(log_.detail().Get("no uuid").status().code(), absl::StatusCode::kNotFound);
+  for (const std::string& below : {IdOf(1), IdOf(1) + "/validation", std::string("no-uuid")}) {
+    ExpectRefused("/v1/beneficiaries/" + below, 404, "beneficiary-not-found");
+  }
 }
 
 TEST_F(QueriesTest, ValidationShowsWhatIsViolatedNow) {
   events::v1::BeneficiaryRegistered e = Legacy(1, "C1");
   *e.add_bank_accounts() = Account("7", "ES0000");
   log_.Append(IdOf(1), {e});
-  log_.WaitUntilShown();
-  const absl::StatusOr<Warnings> warnings = log_.detail().Validation(IdOf(1));
-  ASSERT_TRUE(warnings.ok()) << warnings.status();
-  EXPECT_THAT(warnings->json, ::testing::StartsWith(R"({"warnings":[{"pointer":")"));
-  EXPECT_EQ(warnings->client_id, "C1");
-  EXPECT_THAT(warnings->json, HasSubstr(R"("pointer":"/bank_accounts/0/iban","code":"IBAN_)"));
+  const std::string warnings = Get(IdOf(1) + "/validation").body;
+  EXPECT_THAT(warnings, ::testing::StartsWith(R"({"warnings":[{"pointer":")"));
+  EXPECT_THAT(warnings, HasSubstr(R"("pointer":"/bank_accounts/0/iban","code":"IBAN_)"));
+  EXPECT_EQ(log_.Shown().Get("/v1/beneficiaries/" + IdOf(1) + "/validation", "C1").body, warnings);
+  EXPECT_EQ(log_.Shown().Get("/v1/beneficiaries/" + IdOf(1) + "/validation", "C2").status, 403);
 
   events::v1::BankAccountAmended good;
   *good.mutable_bank_account() = Account("7", "ES9121000418450200051332");
   good.mutable_bank_account()->set_account_holder("Acme");
   log_.Append(IdOf(1), {good});
-  log_.WaitUntilShown();
-  EXPECT_EQ(log_.detail().Validation(IdOf(1))->json, R"({"warnings":[]})");
+  EXPECT_EQ(Get(IdOf(1) + "/validation").body, R"({"warnings":[]})");
+}
+
+TEST_F(QueriesTest, AbsentValuesAreNullAndACorrespondentIsShownIfEitherPartIsThere) {
+  events::v1::BeneficiaryRegistered e = Legacy(1, "C1", "");
+  e.add_bank_accounts()->set_correspondent_account("12");
+  log_.Append(IdOf(1), {e});
+  const boost::json::value shown = Detail(1);
+  EXPECT_EQ(shown.at("address"), nullptr);
+  EXPECT_EQ(shown.at("name"), "");
+  EXPECT_EQ(shown.at_pointer("/bank_accounts/0/correspondent/account_number"), "12");
+  EXPECT_EQ(shown.at_pointer("/bank_accounts/0/correspondent/swift_code"), nullptr);
+}
+
+TEST_F(QueriesTest, OnlyWhatJsonRequiresIsEscaped) {
+  log_.Append(IdOf(1), {Legacy(1, "C1", "a\"b\\c/<d>\b\f\n\r\t\x01\x1f\x7f\u2028\u20AC")});
+  EXPECT_THAT(Get(IdOf(1)).body, HasSubstr(R"("name":"a\"b\\c/<d>\b\f\n\r\t\u0001\u001f)"
+                                           "\x7f\u2028\u20AC\""));
+}
+
+TEST_F(QueriesTest, ATimeThatRfc3339CannotWriteIsShownAsItsFirstOrLast) {
+  constexpr std::int64_t kYear10000 = 253'402'300'800'000'000;
+  const std::pair<std::int64_t, const char*> kTimes[] = {
+      {std::numeric_limits<std::int64_t>::min(), "0001-01-01T00:00:00.000000Z"},
+      {-1, "1969-12-31T23:59:59.999999Z"},
+      {0, "1970-01-01T00:00:00.000000Z"},
+      {kYear10000 - 1, "9999-12-31T23:59:59.999999Z"},
+      {kYear10000, "9999-12-31T23:59:59.999999Z"},
+      {std::numeric_limits<std::int64_t>::max(), "9999-12-31T23:59:59.999999Z"}};
+  int n = 0;
+  for (const auto& [micros, shown] : kTimes) {
+    events::v1::BeneficiaryRegistered e = Legacy(++n, "C1");
+    e.set_created_at_us(micros);
+    log_.Append(IdOf(n), {e});
+    EXPECT_EQ(Detail(n).at("created_at"), shown) << micros;
+  }
 }
 
 TEST_F(QueriesTest, ListsLeaveOutRemovedOnesUnlessAskedFor) {
@@ -181,13 +168,13 @@ TEST_F(QueriesTest, ListsLeaveOutRemovedOnesUnlessAskedFor) {
   log_.Append(IdOf(3), {Legacy(3, "C1"), events::v1::BeneficiaryRemoved()});
   log_.Append(IdOf(4), {Legacy(4, "C1"), events::v1::BeneficiaryPurged()});
   log_.Append(IdOf(5), {Legacy(5, "C11")});
-  EXPECT_EQ(List({.client_id = "C1"}), Sorted({IdOf(1), IdOf(2)}));
-  EXPECT_EQ(List({.client_id = "C1", .status = ListFilter::Status::kActive}), Ids{IdOf(1)});
-  EXPECT_EQ(List({.client_id = "C1", .status = ListFilter::Status::kInactive}), Ids{IdOf(2)});
-  EXPECT_EQ(List({.client_id = "C1", .status = ListFilter::Status::kDeleted}), Ids{IdOf(3)});
-  EXPECT_THAT(List({.client_id = "nobody"}), IsEmpty());
+  EXPECT_EQ(List("C1"), Sorted({IdOf(1), IdOf(2)}));
+  EXPECT_EQ(List("C1", {{"status", "active"}}), Ids{IdOf(1)});
+  EXPECT_EQ(List("C1", {{"status", "inactive"}}), Ids{IdOf(2)});
+  EXPECT_EQ(List("C1", {{"status", "deleted"}}), Ids{IdOf(3)});
+  EXPECT_THAT(List("nobody"), IsEmpty());
   log_.Append(IdOf(3), {events::v1::BeneficiaryRestored()});
-  EXPECT_EQ(List({.client_id = "C1"}), Sorted({IdOf(1), IdOf(2), IdOf(3)}));
+  EXPECT_EQ(List("C1"), Sorted({IdOf(1), IdOf(2), IdOf(3)}));
 }
 
 TEST_F(QueriesTest, ListFiltersLookAtAccountsAndInstance) {
@@ -202,26 +189,26 @@ TEST_F(QueriesTest, ListFiltersLookAtAccountsAndInstance) {
   log_.Append(IdOf(2), {b});
   log_.Append(IdOf(3), {CreatedHere(3, "C1")});
   for (const char* const currency : {"EUR", "eur", " EUR "}) {
-    EXPECT_EQ(List({.client_id = "C1", .currency = currency}), Ids{IdOf(1)}) << currency;
+    EXPECT_EQ(List("C1", {{"currency", currency}}), Ids{IdOf(1)}) << currency;
   }
   for (const char* const country : {"GB", "gb ", "UK"}) {
-    EXPECT_EQ(List({.client_id = "C1", .bank_country = country}), Ids{IdOf(2)}) << country;
+    EXPECT_EQ(List("C1", {{"bank_country", country}}), Ids{IdOf(2)}) << country;
   }
-  EXPECT_EQ(List({.client_id = "C1", .iban = "es 91"}), Ids{IdOf(1)});
-  EXPECT_THAT(List({.client_id = "C1", .currency = "EUR", .bank_country = "GB"}), IsEmpty());
-  EXPECT_EQ(List({.client_id = "C1", .instance = "uk"}), Sorted({IdOf(1), IdOf(2)}));
-  EXPECT_EQ(List({.client_id = "C1", .instance = "daybook"}), Ids{IdOf(3)});
-  EXPECT_THAT(List({.client_id = "C1", .instance = "eu"}), IsEmpty());
+  EXPECT_EQ(List("C1", {{"iban", "es 91"}}), Ids{IdOf(1)});
+  EXPECT_THAT(List("C1", {{"currency", "EUR"}, {"bank_country", "GB"}}), IsEmpty());
+  EXPECT_EQ(List("C1", {{"instance", "uk"}}), Sorted({IdOf(1), IdOf(2)}));
+  EXPECT_EQ(List("C1", {{"instance", "daybook"}}), Ids{IdOf(3)});
+  EXPECT_THAT(List("C1", {{"instance", "eu"}}), IsEmpty());
 }
 
 TEST_F(QueriesTest, BlanksAroundANameDoNotHideIt) {
   events::v1::BeneficiaryRegistered e = Legacy(1, "C1");
   e.mutable_details()->set_name(" Acme Iberia ");
   log_.Append(IdOf(1), {e});
-  for (const char* const q : {"acme", " acme", "Acme Iberia "}) {
-    EXPECT_EQ(List({.client_id = "C1", .q = q}), Ids{IdOf(1)}) << q;
+  for (const char* const q : {"acme", " acme", "Acme Iberia ", "\tacme\n", "\u00A0acme\u00A0"}) {
+    EXPECT_EQ(List("C1", {{"q", q}}), Ids{IdOf(1)}) << q;
   }
-  EXPECT_THAT(List({.client_id = "C1", .q = "iberia"}), IsEmpty());
+  EXPECT_THAT(List("C1", {{"q", "iberia"}}), IsEmpty());
 }
 
 TEST_F(QueriesTest, AnIbanIsFoundHoweverItIsStoredOrAskedFor) {
@@ -241,10 +228,10 @@ TEST_F(QueriesTest, AnIbanIsFoundHoweverItIsStoredOrAskedFor) {
     log_.Append(IdOf(n), {e});
     all.push_back(IdOf(n));
   }
-  for (const std::string& asked : spellings) EXPECT_EQ(List({.client_id = "C1", .iban = asked}), Sorted(all)) << asked;
-  EXPECT_THAT(List({.client_id = "C1", .iban = "ES912100041845020005133"}), IsEmpty());
-  EXPECT_THAT(List({.client_id = "C1", .iban = "ES91210004184502000513322"}), IsEmpty());
-  EXPECT_EQ(List({.client_id = "C1", .iban = " "}), Sorted(all)) << "blank = no filter";
+  for (const std::string& asked : spellings) EXPECT_EQ(List("C1", {{"iban", asked}}), Sorted(all)) << asked;
+  EXPECT_THAT(List("C1", {{"iban", "ES912100041845020005133"}}), IsEmpty());
+  EXPECT_THAT(List("C1", {{"iban", "ES91210004184502000513322"}}), IsEmpty());
+  EXPECT_EQ(List("C1", {{"iban", " "}}), Sorted(all)) << "blank = no filter";
 }
 
 TEST_F(QueriesTest, AnIbanIsFoundOnActiveAccountsOnly) {
@@ -253,11 +240,11 @@ TEST_F(QueriesTest, AnIbanIsFoundOnActiveAccountsOnly) {
   e.mutable_bank_accounts(0)->set_active(false);
   e.mutable_bank_accounts(3)->set_active(false);
   log_.Append(IdOf(1), {e});
-  EXPECT_EQ(List({.client_id = "C1", .iban = "ES91"}), Ids{IdOf(1)}) << "the second one is active";
-  EXPECT_EQ(List({.client_id = "C1", .iban = "GB12"}), Ids{IdOf(1)});
-  EXPECT_THAT(List({.client_id = "C1", .iban = "DE89"}), IsEmpty());
+  EXPECT_EQ(List("C1", {{"iban", "ES91"}}), Ids{IdOf(1)}) << "the second one is active";
+  EXPECT_EQ(List("C1", {{"iban", "GB12"}}), Ids{IdOf(1)});
+  EXPECT_THAT(List("C1", {{"iban", "DE89"}}), IsEmpty());
   log_.Append(IdOf(1), {events::v1::BeneficiaryRemoved()});
-  EXPECT_EQ(List({.client_id = "C1", .status = ListFilter::Status::kDeleted, .iban = "ES91"}), Ids{IdOf(1)});
+  EXPECT_EQ(List("C1", {{"status", "deleted"}, {"iban", "ES91"}}), Ids{IdOf(1)});
 }
 
 TEST_F(QueriesTest, QIsAPrefixOfTheNameOrAnAliasWithoutRegardToCase) {
@@ -269,7 +256,7 @@ TEST_F(QueriesTest, QIsAPrefixOfTheNameOrAnAliasWithoutRegardToCase) {
                                "Stra\xc3\x9f"
                                "e GmbH")});
   log_.Append(IdOf(3), {Legacy(3, "C1", decomposed)});
-  const auto q = [this](const std::string& text) { return List({.client_id = "C1", .q = text}); };
+  const auto q = [this](const std::string& text) { return List("C1", {{"q", text}}); };
   EXPECT_EQ(q("ACME"), Ids{IdOf(1)});
   EXPECT_EQ(q("acme iberia"), Ids{IdOf(1)});
   EXPECT_THAT(q("iberia"), IsEmpty()) << "a prefix of the whole text, not of its words";
@@ -277,230 +264,99 @@ TEST_F(QueriesTest, QIsAPrefixOfTheNameOrAnAliasWithoutRegardToCase) {
   EXPECT_EQ(q("STRASSE g"), Ids{IdOf(2)});
   EXPECT_EQ(q(decomposed), Ids{IdOf(3)});
   EXPECT_EQ(q("CAF\xc3\x89"), Ids{IdOf(3)}) << "composed finds decomposed";
-  EXPECT_EQ(q("cafe"), Ids{IdOf(3)}) << "the text as it is stored starts so";
+  EXPECT_EQ(q("cafe"), Ids{IdOf(3)}) << "accents do not matter";
   EXPECT_EQ(q("").size(), 3u) << "empty = no filter";
 }
 
-TEST_F(QueriesTest, ACursorGoesOnBehindTheLastItemWhateverWasWrittenSince) {
-  for (int n = 0; n < 20; ++n) log_.Append(IdOf(n), {Legacy(n, "C1")});
-  log_.WaitUntilShown();
-  ListRequest request;
-  request.filter.client_id = "C1";
-  request.limit = 7;
-  std::string out;
-  absl::StatusOr<ListPage> page = log_.list().AppendTo(request, out);
-  ASSERT_TRUE(page.ok()) << page.status();
-  EXPECT_EQ(page->items, 7u);
-  EXPECT_THAT(out, HasSubstr("],\"next_cursor\":\"" + page->next_cursor + "\"}"));
-  Ids seen;
-  for (const std::string& id : ValuesOf("id", out)) seen.push_back(id);
-  // Those already shown go, and another one comes before them: nothing behind is skipped or shown twice.
-  for (const std::string& id : seen) log_.Append(id, {events::v1::BeneficiaryPurged()});
-  log_.WaitUntilShown();
-  while (!page->next_cursor.empty()) {
-    request.cursor = page->next_cursor;
-    out.clear();
-    page = log_.list().AppendTo(request, out);
-    ASSERT_TRUE(page.ok()) << page.status();
-    for (const std::string& id : ValuesOf("id", out)) seen.push_back(id);
+TEST_F(QueriesTest, QIgnoresAccentsWidthAndTheKindOfApostrophe) {
+  log_.Append(IdOf(1), {Legacy(1, "C1", "L\u2019Or\u00E9al")});
+  for (const char* const q : {"l'oreal", "\uFF2C'\uFF2F", "L\u2019\u00D6r"}) {
+    EXPECT_EQ(List("C1", {{"q", q}}), Ids{IdOf(1)}) << q;
   }
-  EXPECT_THAT(out, HasSubstr("\"next_cursor\":null}"));
+}
+
+TEST_F(QueriesTest, EveryPrefixOfAnUnusualNameFindsIt) {
+  const Ids names = {"A&B (UK) Ltd.",
+                     "*****",
+                     "& Co",
+                     "O'Neil-Smith",
+                     "3M 1.5",
+                     "\u5317\u4EAC\u516C\u53F8",
+                     "\U0001F3E6 Bank",
+                     "a b c d e f g h i j k l m n o p q r s t",
+                     "Two  spaces",
+                     std::string(300, 'w')};
+  for (int n = 0; n < std::ssize(names); ++n) log_.Append(IdOf(n), {Legacy(n, "C1", names[n])});
+  for (int n = 0; n < std::ssize(names); ++n) {
+    for (std::size_t size = 1; size <= names[n].size(); ++size) {
+      if ((names[n][size] & 0xc0) == 0x80) continue;  // inside a character
+      const std::string q = names[n].substr(0, size);
+      const Ids found = List("C1", {{"q", q}});
+      EXPECT_THAT(found, ::testing::Contains(IdOf(n))) << q;
+      if (size > 2) {
+        EXPECT_EQ(found.size(), 1U) << q;
+      }
+      if (!std::ranges::contains(found, IdOf(n))) break;
+    }
+  }
+  EXPECT_EQ(List("C1", {{"q", "*"}}), Ids{IdOf(1)});
+  EXPECT_EQ(List("C1", {{"q", " "}}).size(), names.size()) << "blank = no filter";
+}
+
+TEST_F(QueriesTest, TheLastOfManyAliasesAndAccountsIsFound) {
+  events::v1::BeneficiaryRegistered e = Legacy(1, "C1");
+  for (int i = 0; i < 1'200; ++i) {
+    e.add_aliases()->set_alias("alias" + std::to_string(i) + "x office");
+    *e.add_bank_accounts() = Account(std::to_string(i), "ES" + std::to_string(i));
+  }
+  log_.Append(IdOf(1), {e});
+  for (const std::string last : {"999", "1199"}) {
+    EXPECT_EQ(List("C1", {{"q", "alias" + last + "x"}}), Ids{IdOf(1)}) << last;
+    EXPECT_EQ(List("C1", {{"iban", "ES" + last}}), Ids{IdOf(1)}) << last;
+  }
+}
+
+TEST_F(QueriesTest, ListsFollowAMoveToAnotherClient) {
+  log_.Append(IdOf(5), {Legacy(5, "C1")});
+  EXPECT_EQ(List("C1"), Ids{IdOf(5)});
+  events::v1::MovedToClient moved;
+  moved.set_client_id("C2");
+  log_.Append(IdOf(5), {moved});
+  EXPECT_EQ(List("C2"), Ids{IdOf(5)});
+  EXPECT_THAT(List("C1"), IsEmpty());
+}
+
+TEST_F(QueriesTest, ACursorGoesOnBehindTheLastItemWhateverWasWrittenSince) {
   Ids all;
-  for (int n = 0; n < 20; ++n) all.push_back(IdOf(n));
+  for (int n = 0; n < 20; ++n) log_.Append(all.emplace_back(IdOf(n)), {Legacy(n, "C1")});
+  ServedPage page = log_.Shown().Page(ListOf("C1", 7));
+  Ids seen = TextsOf(page, "id");
+  EXPECT_EQ(seen.size(), 7U);
+  // The items that were already shown disappear. No later item may be skipped or shown twice.
+  for (const std::string& id : seen) log_.Append(id, {events::v1::BeneficiaryPurged()});
+  while (!page.next_cursor.empty()) {
+    page = log_.Shown().Page(ListOf("C1", 7), page.next_cursor);
+    for (const std::string& id : TextsOf(page, "id")) seen.push_back(id);
+  }
   EXPECT_EQ(seen, Sorted(all));
 }
 
 TEST_F(QueriesTest, ThePageThatEndsTheListExactlyHasNoCursor) {
   for (int n = 0; n < 4; ++n) log_.Append(IdOf(n), {Legacy(n, "C1")});
-  log_.WaitUntilShown();
-  ListRequest request;
-  request.filter.client_id = "C1";
-  request.limit = 4;
-  std::string out;
-  EXPECT_EQ(log_.list().AppendItemsTo(request, out)->next_cursor, "");
-  request.filter.currency = "EUR";
-  out.clear();
-  EXPECT_EQ(log_.list().AppendTo(request, out)->items, 0u);
-  EXPECT_EQ(out, R"({"items":[],"next_cursor":null})");
+  EXPECT_EQ(log_.Shown().Page(ListOf("C1", 4)).next_cursor, "");
+  EXPECT_EQ(log_.Shown().Get(ListOf("C1", 4, {{"currency", "EUR"}})).body, R"({"items":[],"next_cursor":null})");
 }
 
-TEST_F(QueriesTest, ABadCursorOrLimitIsRefusedAndNothingIsWritten) {
+TEST_F(QueriesTest, ABadCursorOrLimitIsRefused) {
   for (int n = 0; n < 3; ++n) log_.Append(IdOf(n), {Legacy(n, "C1")});
-  log_.WaitUntilShown();
-  ListRequest request;
-  request.filter.client_id = "C1";
-  request.limit = 1;
-  std::string out;
-  const std::string cursor = log_.list().AppendTo(request, out)->next_cursor;
+  const std::string cursor = log_.Shown().Page(ListOf("C1", 1)).next_cursor;
   ASSERT_NE(cursor, "");
-
-  const auto reason = [&](ListRequest r) {
-    std::string body = "before";
-    const absl::Status status = log_.list().AppendTo(r, body).status();
-    EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << status;
-    EXPECT_EQ(body, "before");
-    return ReasonOf(status);
-  };
-  request.cursor = cursor;
-  request.filter.currency = "EUR";
-  EXPECT_EQ(reason(request), "CURSOR_OF_OTHER_FILTERS");
-  request.filter.currency.reset();
-  request.filter.client_id = "C2";
-  EXPECT_EQ(reason(request), "CURSOR_OF_OTHER_FILTERS");
-  request.filter.client_id = "C1";
-  for (const std::string& bad : {std::string("x"), std::string("!!!!"), cursor.substr(0, 8), cursor + "=",
-                                 std::string(2000, 'A'), std::string("\xff\xfe")}) {
-    request.cursor = bad;
-    EXPECT_EQ(reason(request), "CURSOR_MALFORMED") << bad;
+  ExpectRefused(ListOf("C1", 1, {{"cursor", cursor}, {"currency", "EUR"}}), 400, "cursor-of-other-filters");
+  ExpectRefused(ListOf("C2", 1, {{"cursor", cursor}}), 400, "cursor-of-other-filters");
+  for (const std::string& bad : Ids{"x", "!!!!", cursor.substr(0, 8), cursor + "=", std::string(2000, 'A'), "\u00FF"}) {
+    ExpectRefused(ListOf("C1", 1, {{"cursor", bad}}), 400, "cursor-malformed");
   }
-  request.cursor.clear();
-  for (const std::size_t limit : {0, 201}) {
-    request.limit = limit;
-    EXPECT_EQ(reason(request), "LIMIT_OUT_OF_RANGE");
-  }
-}
-
-TEST_F(QueriesTest, CompatibilityOrdersLegacyKeysAsNumbersAndThenWhatWasCreatedHere) {
-  log_.ListClient("uk", "C1");
-  log_.Append(IdOf(100), {CreatedHere(100, "C1")});
-  log_.Append(IdOf(10), {Legacy(10, "C1")});
-  log_.Append(IdOf(9), {Legacy(9, "C1")});
-  log_.Append(IdOf(99), {CreatedHere(99, "C1")});
-  std::uint64_t total = 0;
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1"}, &total), ElementsAre("9", "10", IdOf(100), IdOf(99)));
-  EXPECT_EQ(total, 4u);
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1", .page = 2, .page_size = 3}, &total), ElementsAre(IdOf(99)));
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1", .page = 1, .page_size = 3}),
-              ElementsAre("9", "10", IdOf(100)));
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1", .page = ~std::uint64_t{0}, .page_size = 500}, &total),
-              IsEmpty());
-  EXPECT_EQ(total, 4u);
-  // Removed and restored, it keeps its place.
-  log_.Append(IdOf(100), {events::v1::BeneficiaryRemoved()});
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1"}), ElementsAre("9", "10", IdOf(99)));
-  log_.Append(IdOf(100), {events::v1::BeneficiaryRestored()});
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1"}), ElementsAre("9", "10", IdOf(100), IdOf(99)));
-}
-
-TEST_F(QueriesTest, CompatibilityKnowsClientsWithoutBeneficiariesAndForgetsThem) {
-  EXPECT_EQ(Compat({.instance = "uk", .client_id = "C1"}), Ids{"404"});
-  log_.ListClient("uk", "C1");
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1"}), IsEmpty());
-  EXPECT_EQ(Compat({.instance = "eu", .client_id = "C1"}), Ids{"404"}) << "equal refs of two instances are two clients";
-  EXPECT_THAT(*compat_.Instances(), ElementsAre("uk"));
-
-  events::v1::ClientChanged renamed;
-  renamed.set_client_id("C2");
-  log_.AppendClient("uk-C1", renamed);
-  EXPECT_EQ(Compat({.instance = "uk", .client_id = "C1"}), Ids{"404"});
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C2"}), IsEmpty());
-  log_.AppendClient("uk-C1", events::v1::ClientRemoved());
-  EXPECT_EQ(Compat({.instance = "uk", .client_id = "C2"}), Ids{"404"});
-  EXPECT_THAT(*compat_.Instances(), IsEmpty());
-}
-
-TEST_F(QueriesTest, CompatibilityFollowsAMoveToAnotherClient) {
-  log_.ListClient("uk", "C1");
-  log_.ListClient("uk", "C2");
-  events::v1::BeneficiaryRegistered e = Legacy(5, "C1");
-  *e.add_bank_accounts() = Account("7", "ES91");
-  log_.Append(IdOf(5), {e});
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1"}), ElementsAre("5"));
-  events::v1::MovedToClient moved;
-  moved.set_client_id("C2");
-  log_.Append(IdOf(5), {moved});
-  std::uint64_t total = 9;
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1"}, &total), IsEmpty());
-  EXPECT_EQ(total, 0u);
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1", .iban = "ES91"}), IsEmpty());
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C2", .iban = "ES91"}), ElementsAre("5"));
-  EXPECT_EQ(List({.client_id = "C2"}), Ids{IdOf(5)});
-  EXPECT_THAT(List({.client_id = "C1"}), IsEmpty());
-}
-
-TEST_F(QueriesTest, CompatibilityFindsIbansOfActiveAccountsOnly) {
-  log_.ListClient("uk", "C1");
-  events::v1::BeneficiaryRegistered e = Legacy(5, "C1");
-  *e.add_bank_accounts() = Account("7", "ES91");
-  *e.add_bank_accounts() = Account("8", "GB12");
-  *e.add_bank_accounts() = Account("9", "ES91");
-  e.mutable_bank_accounts(1)->set_active(false);
-  log_.Append(IdOf(5), {e});
-  std::uint64_t total = 0;
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1", .iban = " es 91 "}, &total), ElementsAre("5"));
-  EXPECT_EQ(total, 1u) << "once, though two accounts have it";
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1", .iban = "GB12"}, &total), IsEmpty());
-  EXPECT_EQ(total, 0u);
-
-  events::v1::BankAccountAmended amended;
-  *amended.mutable_bank_account() = Account("8", "GB12");
-  log_.Append(IdOf(5), {amended});
-  events::v1::BankAccountRemoved gone;
-  gone.set_account_id("7");
-  log_.Append(IdOf(5), {gone});
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1", .iban = "gb12"}), ElementsAre("5"));
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1", .iban = "ES91"}), ElementsAre("5"));
-  log_.Append(IdOf(5), {events::v1::BeneficiaryRemoved()});
-  EXPECT_THAT(Compat({.instance = "uk", .client_id = "C1", .iban = "ES91"}), IsEmpty());
-}
-
-TEST_F(QueriesTest, ACachedPageIsNotServedAfterAChange) {
-  log_.ListClient("uk", "C1");
-  log_.Append(IdOf(1), {Legacy(1, "C1", "Before")});
-  log_.WaitUntilShown();
-  const auto body = [this] {
-    std::string out;
-    EXPECT_TRUE(compat_.AppendTo({.instance = "uk", .client_id = "C1"}, out).ok());
-    return out;
-  };
-  EXPECT_THAT(body(), HasSubstr("Before"));
-  EXPECT_THAT(body(), HasSubstr("Before"));
-  events::v1::DetailsAmended amended;
-  amended.mutable_details()->set_name("After");
-  log_.Append(IdOf(1), {amended});
-  log_.WaitUntilShown();
-  EXPECT_THAT(body(), HasSubstr("After"));
-}
-
-TEST_F(QueriesTest, ACachedPageIsSharedAndOutlivesChangesOfOtherClients) {
-  log_.ListClient("uk", "C1");
-  log_.Append(IdOf(1), {Legacy(1, "C1")});
-  log_.WaitUntilShown();
-  const CompatRequest request{.instance = "uk", .client_id = "C1"};
-  const CompatPage page = *compat_.Page(request);
-  EXPECT_EQ(page.total, 1u);
-  EXPECT_EQ(compat_.Page(request)->body, page.body);
-  log_.ListClient("uk", "C2");
-  log_.WaitUntilShown();
-  for (int i = 0; i < 2; ++i) {
-    EXPECT_EQ(compat_.Page(request)->body, page.body);
-    EXPECT_EQ(compat_.Page(request)->total, 1u);
-  }
-  log_.Append(IdOf(2), {Legacy(2, "C1")});
-  log_.WaitUntilShown();
-  EXPECT_NE(compat_.Page(request)->body, page.body);
-  EXPECT_EQ(compat_.Page(request)->total, 2u);
-}
-
-// Readers that fill and confirm the cache at any moment must not keep an older page alive.
-TEST_F(QueriesTest, WhatAReadModelHasReachedIsOnThePageWhoeverElseAsks) {
-  log_.ListClient("uk", "C1");
-  log_.Append(IdOf(1), {Legacy(1, "C1", "Name 0.")});
-  log_.WaitUntilShown();
-  const CompatRequest request{.instance = "uk", .client_id = "C1"};
-  std::vector<std::jthread> readers;
-  for (int i = 0; i < 3; ++i) {
-    readers.emplace_back([&](const std::stop_token& stop) {
-      while (!stop.stop_requested()) EXPECT_TRUE(compat_.Page(request).ok());
-    });
-  }
-  for (int i = 1; i <= 200; ++i) {
-    events::v1::DetailsAmended amended;
-    amended.mutable_details()->set_name("Name " + std::to_string(i) + ".");
-    log_.Append(IdOf(1), {amended});
-    log_.WaitUntilShown();
-    ASSERT_THAT(*compat_.Page(request)->body, HasSubstr("Name " + std::to_string(i) + "."));
-  }
+  for (const int limit : {0, 201}) ExpectRefused(ListOf("C1", limit), 400, "bad-parameter");
 }
 
 }  // namespace

@@ -21,6 +21,7 @@ class RandomCommands {
   inline static const std::vector<std::string> kClients = {"C1", "C2", "C3"};
   inline static const std::vector<std::string> kIbans = {"ES91", "GB12", "DE89"};
   inline static const std::vector<std::string> kCurrencies = {"EUR", "GBP"};
+  inline static const std::vector<std::string> kCountries = {"ES", "GB"};
 
   struct Command {
     std::string id;
@@ -79,6 +80,7 @@ class RandomCommands {
     account.set_legacy_id(std::to_string(i));
     account.set_iban(kIbans[Below(3)]);
     account.set_currency(kCurrencies[Below(2)]);
+    account.mutable_bank()->set_country_code(kCountries[Below(2)]);
     account.set_active(Below(3) > 0);
     return account;
   }

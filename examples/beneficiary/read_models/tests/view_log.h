@@ -6,31 +6,25 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/migration/compat/compat.h"
 #include "beneficiary/migration/conflicts/conflicts.h"
 #include "beneficiary/migration/merge/client.h"
-#include "beneficiary/read_models/compat_v1.h"
-#include "beneficiary/read_models/detail.h"
-#include "beneficiary/read_models/list.h"
-#include "beneficiary/read_models/list_v1.h"
-#include "daybook/codec/event_codec.h"
-#include "daybook/codec/internal/envelope.h"
+#include "beneficiary/read_models/directory.h"
+#include "beneficiary/read_models/tests/event_writer.h"
 #include "daybook/projection/projector.h"
 #include "daybook/store/memory/memory_event_store.h"
 #include "daybook/store/memory/memory_key_value.h"
 
 namespace beneficiary {
 
-// A log written event by event, and the read models over it, with the versions that they replace.
-class ViewLog {
+// A log written event by event, and the read models over it, without an app.
+class ViewLog : public EventWriter {
  public:
   // The models live in `models`, which outlives this object.
   explicit ViewLog(daybook::store::KeyValue& models) : models_(models) {
-    epoch_ = *store_->ClaimEpoch();
+    WriteTo(*store_, 1);
     Restart();
   }
 
@@ -44,26 +38,9 @@ class ViewLog {
   }
 
   static void AddAll(daybook::projection::ProjectionRunner& runner) {
-    EXPECT_TRUE((runner.Add<DetailProjection, Beneficiary>()).ok());
-    EXPECT_TRUE((runner.Add<ListProjectionV1, Beneficiary>()).ok());
-    EXPECT_TRUE((runner.Add<ListProjection, Beneficiary>()).ok());
-    EXPECT_TRUE((runner.Add<CompatProjectionV1, Beneficiary, Client>()).ok());
+    EXPECT_TRUE((runner.Add<Directory, Beneficiary>()).ok());
     EXPECT_TRUE((runner.Add<CompatProjection, Beneficiary, Client>()).ok());
     EXPECT_TRUE((runner.Add<ConflictProjection, Beneficiary>()).ok());
-  }
-
-  // One command's events on one beneficiary. `source_change`: what BOS calls it.
-  void Append(const std::string& id, const std::vector<Beneficiary::Event>& events,
-              const std::string& source_change = "") {
-    AppendAs<Beneficiary>(id, events, source_change);
-  }
-  void AppendClient(const std::string& key, const Client::Event& event) { AppendAs<Client>(key, {event}); }
-  // The usual case: a client of BOS.
-  void ListClient(const std::string& instance, const std::string& client_id) {
-    events::v1::ClientListed listed;
-    listed.set_instance(instance);
-    listed.set_client_id(client_id);
-    AppendClient(instance + "-" + client_id, listed);
   }
 
   void WaitUntilShown() {
@@ -71,46 +48,14 @@ class ViewLog {
     ASSERT_TRUE(status.ok()) << status;
   }
 
-  DetailQuery detail() const { return DetailQuery(*runner_->Model(DetailProjection::kName)); }
-  ListQuery list(std::string_view version = ListProjection::kName) const { return ListQuery(*runner_->Model(version)); }
-  CompatQuery compat(CompatQuery::Options options = {}, std::string_view version = CompatProjection::kName) const {
-    return CompatQuery(*runner_->Model(version), options);
+  CompatQuery compat(CompatQuery::Options options = {}) const {
+    return CompatQuery(*runner_->Model(CompatProjection::kName), options);
   }
-  ConflictQuery conflicts() const { return ConflictQuery(*runner_->Model(ConflictProjection::kName)); }
   daybook::store::EventStore& store() { return *store_; }
 
  private:
-  template <class A>
-  void AppendAs(const std::string& key, const std::vector<typename A::Event>& events,
-                const std::string& source_change = "") {
-    static const daybook::codec::EventCodec<typename A::Event> codec;
-    std::string raw(8, '\3');
-    daybook::AppendBigEndian64(raw, ++commands_);
-    const daybook::CommandId command{*daybook::Uuid::FromBytes(raw)};
-    daybook::store::StreamAppend append;
-    append.stream = daybook::StreamId(A::kCategory, key);
-    for (std::uint32_t i = 0; i < events.size(); ++i) {
-      daybook::codec::EnvelopeFields fields;
-      fields.event_id = daybook::codec::EventIdOf(command, i);
-      fields.command_id = command;
-      fields.source_change = source_change;
-      fields.event_index = i;
-      fields.event_count = static_cast<std::uint32_t>(events.size());
-      std::string envelope;
-      daybook::codec::EncodeEnvelope(fields, envelope);
-      append.events.push_back({codec.TypeOf(events[i]), std::move(envelope), codec.Encode(events[i])});
-    }
-    daybook::store::Batch batch;
-    batch.epoch = epoch_;
-    batch.appends.push_back(std::move(append));
-    const auto appended = store_->Append(batch);
-    ASSERT_TRUE(appended.ok()) << appended.status();
-  }
-
   std::unique_ptr<daybook::store::EventStore> store_ = daybook::store::NewMemoryEventStore();
   daybook::store::KeyValue& models_;
-  daybook::WriterEpoch epoch_;
-  std::uint64_t commands_ = 0;
   std::unique_ptr<daybook::projection::ProjectionRunner> runner_;
 };
 

@@ -26,7 +26,8 @@ NAMESPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "beneficiary.daybook")
 SEEDED_BY = tuple(f"examples/beneficiary/migration/bos/{path}" for path in (
     "beneficiaries/management", "beneficiaries/migrations", "beneficiaries/models.py", "beneficiaries/made_up.py",
     "clients", "core"))
-STORED_BY = ("examples/beneficiary/domain", "examples/beneficiary/migration/capture", "examples/beneficiary/read_models", "proto",
+STORED_BY = ("proto", *(f"examples/beneficiary/{path}" for path in ("domain", "read_models", "service.cc")),
+             *(f"examples/beneficiary/migration/{path}" for path in ("capture", "compat", "conflicts", "merge")),
              *(f"framework/daybook/{module}" for module in ("cdc", "codec", "projection", "runtime", "store")))
 LOAD_SECONDS_MAX = 600
 

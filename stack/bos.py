@@ -1,4 +1,4 @@
-"""BOS, the Django application in examples/beneficiary/migration/bos, in a virtual environment of its own, behind gunicorn."""
+"""Runs BOS (examples/beneficiary/migration/bos) behind gunicorn, in a virtual environment of its own."""
 
 import json
 import os

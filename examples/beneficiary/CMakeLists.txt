@@ -22,11 +22,15 @@ endif()
 add_subdirectory(migration)
 
 if(DAYBOOK_BUILD_TESTS AND DAYBOOK_BUILD_API)
-  add_subdirectory(api/tests)
-endif()
-
-if(DAYBOOK_BUILD_TESTS AND DAYBOOK_BUILD_API)
-  # One executable tests all read models, to save build time.
+  # The tests of migration/ share these two executables, to save build time.
+  daybook_test(beneficiary_api_test
+    SOURCES api/tests/access_test.cc api/tests/api_fixture.cc api/tests/bodies_test.cc api/tests/expired_keys_test.cc
+            api/tests/limits_test.cc api/tests/overload_test.cc api/tests/reads_test.cc api/tests/writes_test.cc
+            api/tests/grpc_access_test.cc api/tests/grpc_test.cc api/tests/masked_values_test.cc
+            api/tests/stopped_model_test.cc migration/compat/tests/compat_writes_test.cc
+            migration/conflicts/tests/conflicts_test.cc migration/write_back/tests/refusal_test.cc
+    DEPS beneficiary::api_proto beneficiary::migration beneficiary::write_back daybook::erasure daybook::http_testing
+         daybook::testing Boost::json)
   daybook_test(beneficiary_read_models_test
     SOURCES read_models/tests/fixtures_test.cc read_models/tests/format_test.cc read_models/tests/history_test.cc
             read_models/tests/partitions_test.cc read_models/tests/queries_test.cc read_models/tests/swift_text_test.cc

@@ -12,49 +12,51 @@
 namespace beneficiary {
 namespace {
 
+namespace cmd = commands::v1;
 using daybook::App;
 using enum daybook::http::Method;
 
 // Each route names its command, and the request that callers send for it. An rpc with that request is its gRPC method.
 void DeclareBeneficiaryWrites(App& app) {
-  using namespace commands::v1;  // NOLINT(google-build-using-namespace): every line names a command
-  app.Command<Beneficiary, RegisterBeneficiary>(kPost, "/v1/clients/{client_id}/beneficiaries")
+  app.Command<Beneficiary, cmd::RegisterBeneficiary>(kPost, "/v1/clients/{client_id}/beneficiaries")
       .From(ToRegisterBeneficiary, {.body = "beneficiary"});
-  app.Command<Beneficiary, AmendBeneficiary>(kPatch, "/v1/beneficiaries/{id}")
+  // [amend]
+  app.Command<Beneficiary, cmd::AmendBeneficiary>(kPatch, "/v1/beneficiaries/{id}")
       .From(ToAmendBeneficiary, {.body = "beneficiary"});
-  app.Command<Beneficiary, RemoveBeneficiary>(kDelete, "/v1/beneficiaries/{id}")
+  // [amend]
+  app.Command<Beneficiary, cmd::RemoveBeneficiary>(kDelete, "/v1/beneficiaries/{id}")
       .From<api::v1::DeleteBeneficiaryRequest>();
-  app.Command<Beneficiary, RestoreBeneficiary>(kPost, "/v1/beneficiaries/{id}:restore")
+  app.Command<Beneficiary, cmd::RestoreBeneficiary>(kPost, "/v1/beneficiaries/{id}:restore")
       .From<api::v1::RestoreBeneficiaryRequest>();
-  app.Command<Beneficiary, ActivateBeneficiary>(kPost, "/v1/beneficiaries/{id}:activate")
+  app.Command<Beneficiary, cmd::ActivateBeneficiary>(kPost, "/v1/beneficiaries/{id}:activate")
       .From<api::v1::ActivateBeneficiaryRequest>();
-  app.Command<Beneficiary, DeactivateBeneficiary>(kPost, "/v1/beneficiaries/{id}:deactivate")
+  app.Command<Beneficiary, cmd::DeactivateBeneficiary>(kPost, "/v1/beneficiaries/{id}:deactivate")
       .From<api::v1::DeactivateBeneficiaryRequest>();
-  app.Command<Beneficiary, AddAlias>(kPut, "/v1/beneficiaries/{id}/aliases/{alias}").From<api::v1::AddAliasRequest>();
-  app.Command<Beneficiary, RemoveAlias>(kDelete, "/v1/beneficiaries/{id}/aliases/{alias}")
+  app.Command<Beneficiary, cmd::AddAlias>(kPut, "/v1/beneficiaries/{id}/aliases/{alias}")
+      .From<api::v1::AddAliasRequest>();
+  app.Command<Beneficiary, cmd::RemoveAlias>(kDelete, "/v1/beneficiaries/{id}/aliases/{alias}")
       .From<api::v1::RemoveAliasRequest>();
 
   // A client must not clear its own beneficiary.
-  app.Command<Beneficiary, RecordScreeningResult>(kPost, "/v1/beneficiaries/{id}:screening-result")
+  app.Command<Beneficiary, cmd::RecordScreeningResult>(kPost, "/v1/beneficiaries/{id}:screening-result")
       .From(ToRecordScreeningResult)
       .Needs("reviewer");
   // An erased beneficiary has no client, so a caller with only some clients could not retry the request.
-  app.Command<Beneficiary, EraseBeneficiary>(kPost, "/v1/beneficiaries/{id}:erase")
+  app.Command<Beneficiary, cmd::EraseBeneficiary>(kPost, "/v1/beneficiaries/{id}:erase")
       .From<api::v1::EraseBeneficiaryRequest>({.has_no_content = true})
       .Needs("eraser")
       .NeedsAllClients();
 }
 
 void DeclareBankAccountWrites(App& app) {
-  using namespace commands::v1;  // NOLINT(google-build-using-namespace): every line names a command
-  app.Command<Beneficiary, AddBankAccount>(kPost, "/v1/beneficiaries/{id}/bank-accounts")
+  app.Command<Beneficiary, cmd::AddBankAccount>(kPost, "/v1/beneficiaries/{id}/bank-accounts")
       .From(ToAddBankAccount, {.body = "bank_account", .element_of = "bank_accounts", .new_id = NewBankAccountId});
-  app.Command<Beneficiary, AmendBankAccount>(kPatch, "/v1/beneficiaries/{id}/bank-accounts/{account_id}")
+  app.Command<Beneficiary, cmd::AmendBankAccount>(kPatch, "/v1/beneficiaries/{id}/bank-accounts/{account_id}")
       .From(ToAmendBankAccount, {.body = "bank_account", .element_of = "bank_accounts"});
-  app.Command<Beneficiary, RemoveBankAccount>(kDelete, "/v1/beneficiaries/{id}/bank-accounts/{account_id}")
+  app.Command<Beneficiary, cmd::RemoveBankAccount>(kDelete, "/v1/beneficiaries/{id}/bank-accounts/{account_id}")
       .From<api::v1::DeleteBankAccountRequest>();
-  app.Command<Beneficiary, MakeBankAccountDefault>(kPost,
-                                                   "/v1/beneficiaries/{id}/bank-accounts/{account_id}:make-default")
+  app.Command<Beneficiary, cmd::MakeBankAccountDefault>(
+         kPost, "/v1/beneficiaries/{id}/bank-accounts/{account_id}:make-default")
       .From<api::v1::MakeBankAccountDefaultRequest>();
 }
 
@@ -65,11 +67,13 @@ void DeclareReads(App& app) {
   app.View<Directory, Detail>("/v1/beneficiaries/{id}").Showing("beneficiary");
   app.View<Directory, Detail>("/v1/beneficiaries/{id}/validation").Showing("validation");
   app.View<Directory, Detail>("/v1/beneficiaries/{id}/bank-accounts/{account_id}").Showing("beneficiary.bank_accounts");
+  // [list]
   app.List<Directory, Listed>("/v1/clients/{client_id}/beneficiaries")
       .Showing("beneficiary")
       .FilteredBy(ToListFilters)
       .IndexedBy("status", "instance", "currencies", "bank_countries", "ibans")
       .SearchedBy("names");
+  // [list]
   app.List<Directory, Detail>("/v1/screening-reviews")
       .Showing("beneficiary")
       .FilteredBy(ToReviewFilters)

@@ -21,7 +21,7 @@ namespace beneficiary {
 //      data may break the rules, and must stay editable.
 //   5. While the service runs screening, a change that matters to it makes the screening pending in the same decision
 //      (screening_rules.h).
-//   6. `updated_at` moves when the details, the client, the status or the screening change, but not for the other parts.
+//   6. `updated_at` moves when the details, the client, the status or the screening change, and for nothing else.
 struct Beneficiary {
   static constexpr std::string_view kCategory = "beneficiary";
 

@@ -296,6 +296,7 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::RegisterBenefic
   return daybook::Emit(std::move(e));
 }
 
+// [amend]
 Decision Beneficiary::Decide(const State& s, const commands::v1::AmendBeneficiary& c, const Context& context) {
   if (auto refused = RefuseWrite(s)) return *refused;
   std::vector<Event> out;
@@ -314,6 +315,7 @@ Decision Beneficiary::Decide(const State& s, const commands::v1::AmendBeneficiar
   AddAccounts(s, c, context, out);
   return Screened(s, context, Validated(s, std::move(out)));
 }
+// [amend]
 
 Decision Beneficiary::Decide(const State& s, const commands::v1::AddAlias& c, const Context& context) {
   if (auto refused = RefuseWrite(s)) return *refused;

@@ -1,4 +1,4 @@
-// The program `beneficiary`: the service, together with its migration from BOS. Its settings choose each process's role.
+// The program `beneficiary`: the service and its migration from BOS. Its settings choose each process's role.
 #include "beneficiary/deployment.h"
 #include "beneficiary/migration/client_topics.h"
 #include "beneficiary/migration/migration.h"

@@ -118,9 +118,11 @@ void Directory::On(const daybook::projection::Folded<BeneficiaryState>& folded, 
   if (before.needs_review() && !now.needs_review()) out.Delete(Key("", kReviewQueue, id));
   if (!has_rows) return out.Delete(Key(id));
 
+  // [rows]
   rows::v1::Detail detail = DetailOf(state, folded.revision, now.needs_review());
   out.Put(Key(id), detail);
   out.Put(Key(state.client_id(), id), ListedOf(std::move(*detail.mutable_beneficiary())));
+  // [rows]
   if (now.needs_review()) out.Put(Key("", kReviewQueue, id), rows::v1::Review());
 }
 

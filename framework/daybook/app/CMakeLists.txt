@@ -2,7 +2,8 @@
 # library, and implement the rest of its headers.
 daybook_module(app
   HEADERS admin_protection.h answers.h app.h caller.h embedded.h engine.h extension.h host.h json_calls.h local_only.h
-          long_reads.h message_json.h pipeline.h ports.h query.h requests.h schedule.h settings.h ticks.h internal/admin_server.h
+          long_reads.h message_json.h pipeline.h ports.h query.h requests.h schedule.h settings.h ticks.h
+          internal/admin_server.h
           internal/checkpoints.h internal/conditions.h internal/data_directory.h internal/data_wait.h
           internal/declaration_checks.h internal/edge_settings.h internal/engine_hooks.h internal/erased_data.h
           internal/event_parts.h internal/health_watch.h internal/history.h internal/identifiers.h internal/operation.h

@@ -1,5 +1,6 @@
 daybook_module(codec
-  HEADERS copy_fields.h event_codec.h message_codec.h schema_compatibility.h upcasters.h internal/envelope.h internal/field_rules.h
+  HEADERS copy_fields.h event_codec.h message_codec.h schema_compatibility.h upcasters.h internal/envelope.h
+          internal/field_rules.h
           internal/row_writer.h
   SOURCES copy_fields.cc event_codec.cc message_codec.cc schema_compatibility.cc upcasters.cc internal/envelope.cc
           internal/field_rules.cc internal/personal_data.cc internal/row_writer.cc internal/stored_schemas.cc

@@ -1,4 +1,4 @@
-"""The example's api.md lists every operation of the Beneficiary API: those of openapi.json, and the gRPC methods.
+"""The example's api.md lists every operation of the Beneficiary API: the recorded REST routes, and the gRPC methods.
 
 usage: check_api.py      also as ./dev docs
 """
@@ -10,6 +10,7 @@ import sys
 
 from tests import ROOT
 
+OPENAPI = "tests/repo/promise/recorded/openapi/beneficiary.json"
 ROW = re.compile(r"^\| `([A-Z]+ /[^`]*)` \|(?: `(\w+)`)? \|", re.MULTILINE)
 
 
@@ -18,7 +19,7 @@ def listed(page: str) -> set[str]:
 
 
 def offered(root: pathlib.Path) -> set[str]:
-    paths = json.loads((root / "examples/beneficiary/api/openapi.json").read_text("utf-8"))["paths"]
+    paths = json.loads((root / OPENAPI).read_text("utf-8"))["paths"]
     protos = (root / "proto/beneficiary/api/v1").glob("*.proto")
     methods = {name for file in protos for name in re.findall(r"^  rpc (\w+)\(", file.read_text("utf-8"), re.MULTILINE)}
     return methods | {f"{method.upper()} {path}" for path, operations in paths.items() for method in operations}

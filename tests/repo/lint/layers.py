@@ -61,35 +61,47 @@ RELEASED_INTERNAL_MEMBERS = {
     "daybook/runtime/partition.h": ["checks"],
 }
 
-# A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework.
+
+def _modules(*names):
+    return {f"daybook:{name}" for name in names}
+
+
+# A folder of examples/beneficiary may include itself and these; "daybook:x" is a module of the framework, and "" is the
+# example's own folder. Nothing outside migration/ includes anything from it.
 EXAMPLE_LAYERS = {
-    "domain": {"daybook:core"},
-    "read_models": {"domain", "daybook:core", "daybook:base", "daybook:projection"},
-    "compat": {"daybook:base", "daybook:http"},
-    "api": {
-        "domain", "read_models", "compat",
-        *(f"daybook:{m}" for m in ("core", "base", "runtime", "projection", "grpc", "http", "app", "api")),
+    "domain": _modules("core", "codec"),
+    "read_models": {"domain", *_modules("core", "base", "codec", "projection", "app")},
+    "api": {"domain", "read_models", *_modules("base", "codec", "app")},
+    "screening": {"domain", *_modules("core", "base", "observe", "process", "http", "app")},
+    "": {
+        "domain", "read_models", "api", "screening",
+        *_modules("base", "app", "auth", "subscriptions", "erasure", "topics"),
     },
-    "capture": {"domain", *(f"daybook:{m}" for m in ("core", "base", "cdc", "capture", "http"))},
-    "screening": {"domain", *(f"daybook:{m}" for m in ("core", "base", "observe", "process", "http", "app"))},
-    "write_back": {
-        "domain", *(f"daybook:{m}" for m in ("core", "base", "store", "codec", "observe", "process", "http", "app")),
+    "migration/merge": {"domain", "daybook:core"},
+    "migration/capture": {
+        "", "domain", "migration", "migration/merge", *_modules("core", "base", "cdc", "capture", "http"),
     },
-    "processes": {
-        "domain", "read_models", "api", "capture", "screening", "write_back",
-        *(f"daybook:{m}" for m in ("base", "app", "auth", "subscriptions", "erasure", "topics", "capture")),
+    "migration/compat": {"domain", "migration/merge", *_modules("core", "base", "projection", "http", "app")},
+    "migration/conflicts": {"domain", *_modules("core", "base", "http", "app")},
+    "migration/write_back": {
+        "domain", "read_models", "migration/merge",
+        *_modules("core", "base", "codec", "observe", "process", "http", "app"),
     },
-    # Stands in front of two services and knows the inside of neither.
-    "switch": {"compat", *(f"daybook:{m}" for m in ("core", "base", "http", "observe", "app", "admin", "auth"))},
+    # The switch is a proxy in front of two services, and knows the internals of neither.
+    "migration/switch": {"migration/compat", *_modules("core", "base", "http", "observe", "app", "admin", "auth")},
+    "migration": {
+        "", *(f"migration/{folder}" for folder in ("merge", "capture", "compat", "conflicts", "write_back")),
+        *_modules("app", "topics", "capture"),
+    },
 }
 
 STANDARD = set(
     """
     algorithm any array atomic barrier bit bitset cassert cctype cerrno charconv chrono cinttypes clocale cmath
     compare concepts condition_variable coroutine csignal cstdarg cstddef cstdint cstdio cstdlib cstring ctime cwctype
-    deque exception expected filesystem forward_list fstream functional future initializer_list iomanip ios iosfwd
-    iostream istream iterator latch limits list locale map memory memory_resource mutex new numbers numeric optional
-    ostream queue random ranges ratio regex semaphore set shared_mutex source_location span sstream stack
+    deque exception expected filesystem format forward_list fstream functional future initializer_list iomanip ios
+    iosfwd iostream istream iterator latch limits list locale map memory memory_resource mutex new numbers numeric
+    optional ostream queue random ranges ratio regex semaphore set shared_mutex source_location span sstream stack
     stdexcept stop_token streambuf string string_view syncstream system_error thread tuple type_traits typeindex
     typeinfo unordered_map unordered_set utility valarray variant vector version
     """.split()
@@ -110,7 +122,7 @@ THIRD_PARTY = [
      ["framework/daybook/store/rocks/", "framework/daybook/testing/fault_file_system.cc",
       "framework/daybook/testing/internal/fault_disk.h", "bench/", "tests/system/deployments/sst_dump_main.cc"]),
     (r"^(?:grpcpp|grpc)/|\.grpc\.pb\.h$|^google/rpc/", "gRPC",
-     ["framework/daybook/grpc/", "framework/daybook/forwarding/", "framework/daybook/subscriptions/", EXAMPLE + "api/",
+     ["framework/daybook/grpc/", "framework/daybook/forwarding/", "framework/daybook/subscriptions/",
       "examples/embedding/", "bench/", TESTS]),
     (r"^boost/(?:beast|asio)(?:/|\.hpp)", "Boost.Beast and Asio", ["framework/daybook/http/", "bench/"]),
     (r"^boost/locale/(?:encoding_)?utf\.hpp", "Boost.Locale's header-only UTF conversion",
@@ -128,16 +140,15 @@ THIRD_PARTY = [
       "framework/daybook/host/", "framework/daybook/capture/", "framework/daybook/cdc/", "framework/daybook/kafka/",
       "framework/daybook/auth/", "framework/daybook/console/", "framework/daybook/subscriptions/",
       "framework/daybook/tool/", "framework/daybook/topics/", "examples/archive/", "examples/consolidation/",
-      EXAMPLE + "capture/", EXAMPLE + "read_models/", EXAMPLE + "api/", EXAMPLE + "screening/",
-      EXAMPLE + "switch/", EXAMPLE + "write_back/", "examples/transfers/", "bench/", TESTS]),
+      EXAMPLE + "screening/", EXAMPLE + "migration/", "examples/transfers/", "bench/", TESTS]),
     (r"^boost/", "Boost", []),
     (r"^avro\.h$", "Apache Avro", ["framework/daybook/capture/"]),
     (r"^isa-l/", "ISA-L", ["framework/daybook/store/rocks/internal/crc32c.cc"]),
     (r"^simdjson", "simdjson", ["framework/daybook/cdc/", "bench/"]),
     (r"^prometheus/", "prometheus-cpp", ["framework/daybook/observe/"]),
     (r"^unicode/", "ICU",
-     ["framework/daybook/base/", "framework/daybook/http/", EXAMPLE + "read_models/", EXAMPLE + "api/",
-      "examples/transfers/"]),
+     ["framework/daybook/base/", "framework/daybook/http/", EXAMPLE + "domain/typed_text.cc",
+      EXAMPLE + "read_models/swift_text.cc", EXAMPLE + "migration/compat/", "examples/transfers/"]),
     (
         r"^openssl/",
         "OpenSSL",
@@ -147,9 +158,9 @@ THIRD_PARTY = [
     (r"^utf8proc\.h$", "utf8proc", ["framework/daybook/api/internal/lists/text_folding.cc"]),
     (r"^re2/", "RE2", ["framework/daybook/codec/internal/field_rules.cc"]),
     (r"^xxhash\.h$", "xxHash", ["framework/daybook/base/"]),
-    (r"^z(?:lib|conf)\.h$", "zlib", ["framework/daybook/base/", EXAMPLE + "capture/", TESTS]),
+    (r"^z(?:lib|conf)\.h$", "zlib", ["framework/daybook/base/", EXAMPLE + "migration/capture/", TESTS]),
     (r"^(?:spdlog|fmt)/", "spdlog", ["framework/daybook/base/log.cc"]),
-    (r"^jemalloc/", "jemalloc", ["bench/", EXAMPLE + "api/"]),
+    (r"^jemalloc/", "jemalloc", ["bench/"]),
     (r"^sanitizer/", "the sanitizers' interface", ["framework/daybook/base/"]),
     (r"^benchmark/", "Google Benchmark", ["bench/"]),
 ]
@@ -164,8 +175,8 @@ def module_of(path):
 
 
 def example_folder_of(path):
-    m = re.match(r"examples/beneficiary/(\w+)/", path)
-    return m.group(1) if m else None
+    m = re.match(r"examples/beneficiary/(?:(migration/\w+|\w+)/)?", path)
+    return (m.group(1) or "") if m else None
 
 
 def _may(source, places):
@@ -179,7 +190,7 @@ def _check_daybook(source, target, module, folder):
     if module and target != module and target not in LAYERS.get(module, set()):
         allowed = ", ".join(sorted(LAYERS.get(module, set()))) or "nothing of the framework"
         return f"{module}/ may not include daybook/{target}: it may include {allowed}"
-    if folder and f"daybook:{target}" not in EXAMPLE_LAYERS.get(folder, {f"daybook:{target}"}):
+    if folder is not None and f"daybook:{target}" not in EXAMPLE_LAYERS.get(folder, {f"daybook:{target}"}):
         allowed = ", ".join(sorted(EXAMPLE_LAYERS[folder]))
         return f"{folder}/ may not include daybook/{target}: it may include {allowed}"
     return None
@@ -192,14 +203,14 @@ def _check_test_kit(source, include):
 
 
 def _check_example(source, include, folder):
-    target = include.split("/")[1] if include.count("/") > 1 else ""
-    if target in ("types", "events", "commands", "state", "query", "v1", "command") or include.endswith(".pb.h"):
+    if include.endswith(".pb.h"):
         return None
     if source.path.startswith("framework/"):
         return f"the framework may not include {include}, its own example"
-    if folder and not source.is_test and target != folder and target not in EXAMPLE_LAYERS.get(folder, {target}):
-        return f"{folder}/ may not include beneficiary/{target}: {', '.join(sorted(EXAMPLE_LAYERS[folder]))}"
-    return None
+    target = example_folder_of("examples/" + include)
+    if folder is None or source.is_test or target in (folder, *EXAMPLE_LAYERS.get(folder, {target})):
+        return None
+    return f"{source.path} may not include {include}: it may include {', '.join(sorted(EXAMPLE_LAYERS[folder]))}"
 
 
 def _check_common_library(source, include, module, folder):

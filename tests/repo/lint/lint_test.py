@@ -67,13 +67,15 @@ class LayersTest(unittest.TestCase):
         self.green(domain, '"beneficiary/events/v1/events.pb.h"')
         self.red(domain, '"daybook/base/clock.h"')
         self.red(domain, '"absl/strings/str_cat.h"')
-        self.red(domain, '"beneficiary/api/rest.h"')
+        self.red(domain, '"beneficiary/api/requests.h"')
         self.green("examples/beneficiary/domain/tests/x_test.cc", '"daybook/testing/spec.h"')
 
     def test_the_examples_folders_are_layers_too(self):
         self.red("examples/beneficiary/migration/capture/x.cc", '"beneficiary/migration/compat/render.h"')
         self.red("examples/beneficiary/read_models/x.cc", '"daybook/cdc/row_store.h"')
-        self.green("examples/beneficiary/api/x.cc", '"beneficiary/migration/compat/render.h"')
+        self.red("examples/beneficiary/api/x.cc", '"beneficiary/migration/compat/render.h"')
+        self.red("examples/beneficiary/service.cc", '"beneficiary/migration/migration.h"')
+        self.green("examples/beneficiary/migration/main.cc", '"beneficiary/service.h"')
         self.red(STORE, '"beneficiary/domain/beneficiary.h"')
 
     def test_third_party_headers_stay_in_their_folders(self):

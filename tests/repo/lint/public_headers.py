@@ -9,16 +9,14 @@ MODULE_LINES_MAX = 15_000
 PUBLIC = re.compile(r"framework/(daybook/(?!tool/)(?!.*/(?:internal|tests)/).*\.h)")
 INTERNAL_INCLUDE = re.compile(r'^#include "daybook/(.*/internal/.*)\.h"', re.MULTILINE)
 
-# The internal headers that Beneficiary still includes outside its tests. Add none: document an API instead.
+# The internal headers that a folder of an example still includes outside its tests. Add none: document an API instead.
 REMAINDER = {
-    "beneficiary": """
-        admin/internal/process_watch api/internal/batch app/internal/access/admission app/internal/conditions
-        app/internal/data_directory app/internal/edge_settings app/internal/history app/internal/html_text
-        app/internal/identifiers app/internal/json/canonical_json app/internal/json/json_fields
-        app/internal/json/json_text app/internal/operation app/internal/write_head base/internal/check
-        base/internal/secret_file base/internal/shape base/internal/url capture/internal/database
-        codec/internal/envelope grpc/internal/server grpc/internal/status http/internal/admin_access
-        observe/internal/run_program process/internal/process_aggregate
+    "beneficiary/migration": """
+        admin/internal/process_watch app/internal/data_directory app/internal/edge_settings app/internal/html_text
+        app/internal/json/canonical_json app/internal/json/json_fields app/internal/json/json_text
+        app/internal/write_head base/internal/check base/internal/shape capture/internal/database
+        codec/internal/envelope http/internal/admin_access observe/internal/run_program
+        process/internal/process_aggregate
     """,
 }
 
@@ -38,7 +36,7 @@ def check_examples(files: Mapping[str, str], remainder: Mapping[str, str]) -> It
     for path, text in files.items():
         if not path.startswith("examples/") or "/tests/" in path:
             continue
-        example = path.split("/")[1]
+        example = next((folder for folder in remainder if path.startswith(f"examples/{folder}/")), "")
         for header in INTERNAL_INCLUDE.findall(text):
             unused.discard((example, header))
             if (example, header) not in allowed:

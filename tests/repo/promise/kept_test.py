@@ -19,7 +19,6 @@ from tests.system.upstream import Upstream
 
 BENEFICIARY = SWITCH = DAYBOOK = ""
 RECORDS = FIXTURES / "bos-b" / "records.ndjson.gz"
-NEW_MODELS = ("list.v2", "compat.v2")  # they replace those of 0.1.0
 FLAGS = (f"--outcome_retention={kept.OUTCOME_RETENTION}",)
 # Of every process.
 ADMIN_PATHS = ("/livez", "/readyz", "/metrics", "/version")
@@ -54,25 +53,13 @@ class Release1Test(DirectoryTest):
             self.assertEqual(service.stop(), 0)
         self.assert_sound(folder)
 
-    def test_its_read_models_answer_until_their_new_versions_are_built_and_answer_the_same(self):
+    def test_its_read_models_are_replaced_and_give_the_same_responses(self):
         folder = self.unpack("one-process/data.tar.gz")
         answers = kept.lines_of("one-process/answers.ndjson.gz")
-
-        def served():
-            models = json.loads(service.request("GET", "/models", edge="admin")[2])["models"]
-            return {model["name"] for model in models if model["served"]}
-
         with Service(BENEFICIARY, folder, *FLAGS) as service:
-            self.assertEqual(served(), {"detail.v2", "conflicts.v1", "list.v1", "compat.v1"})
             self.assert_answers(service, answers)
-            for name in NEW_MODELS:
-                path = f"/models/{name}:serve"
-                built = wait_until(lambda path=path: service.request("POST", path, edge="admin")[0] == 200, 120)
-                self.assertTrue(built, service.request("GET", "/models", edge="admin"))
-            self.assertEqual(served(), {"detail.v2", "conflicts.v1", *NEW_MODELS})
-            self.assert_answers(service, answers)
-            for name in ("list.v1", "compat.v1"):
-                self.assertEqual(service.request("DELETE", f"/models/{name}", edge="admin")[0], 200)
+            models = json.loads(service.request("GET", "/models", edge="admin")[2])["models"]
+            self.assertEqual({model["name"] for model in models}, {"directory.v1", "conflicts.v2", "compat.v2"})
             self.assertEqual(service.stop(), 0)
         with Service(BENEFICIARY, folder, *FLAGS) as service:
             self.assert_answers(service, answers)

@@ -19,6 +19,7 @@ PARTNERS = {"validator_url": "http://{upstream}", "bank_url": "http://{upstream}
 CONFIGURATIONS: dict[str, tuple[Sequence[str], dict[str, str]]] = {
     "beneficiary": (ALL_EDGES, {**KAFKA, "bos": "uk:bos", "kafka_connect": "none", "write_back_address": "{upstream}",
                                 "write_back_instance": "uk", "subscriptions": "true", **SWEEP}),
+    "beneficiary+defaults": (ALL_EDGES, {}),
     "beneficiary+cluster": (ALL_EDGES, {**CLUSTER, "cluster": "journal"}),
     "beneficiary+commands": (("admin",), {**KAFKA, "consume_commands": "true", "publish_events": "true",
                                           "http_address": "", "grpc_address": ""}),

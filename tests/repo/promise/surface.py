@@ -20,11 +20,10 @@ from tests.repo.promise import programs
 from tests.repo.promise.contract import Comparison, Finding, without_prose
 
 RECORDED = pathlib.Path(__file__).parent / "recorded"
-OPENAPI = ROOT / "examples" / "beneficiary" / "api" / "openapi.json"
 ERRORS = ("docs/reference/errors.md", "docs/reference/reasons.md", "examples/beneficiary/docs/reasons.md")
 EXAMPLES = ("payee", "transfers", "accounts", "archive", "consolidation", "mongo_outbox")  # their folders
 INTEGRATIONS = ("daybook-archive", "daybook-mongo", "daybook-tables")
-SERVE_OPENAPI = ("payee", "transfers", "accounts", "daybook-archive")
+SERVE_OPENAPI = ("beneficiary", "payee", "transfers", "accounts", "daybook-archive")
 # With those in proto/daybook and in the examples. Stored messages are left to schema_compat_test.
 API_PROTOS = ROOT / "proto" / "beneficiary" / "api"
 REASON = re.compile(r"`([A-Z]{2}[A-Z0-9_]*)`")
@@ -130,9 +129,7 @@ def contracts_of(program: str) -> str:
 
 
 def openapi_of(name: str, program: str) -> bytes:
-    if name not in SERVE_OPENAPI:
-        return OPENAPI.read_bytes()
-    with programs.running(name, program) as example:
+    with programs.running("beneficiary+defaults" if name == "beneficiary" else name, program) as example:
         return web.ask(f"http://{example.address('http')}/openapi.json").body
 
 
@@ -146,7 +143,7 @@ def texts_of(program: str) -> dict[str, str]:
     if name == "daybook":
         return {"subcommands.txt": lines(subcommands_of(program))}
     texts = {f"help/{name}.txt": settings_of(program)}
-    if name in ("beneficiary", *SERVE_OPENAPI):
+    if name in SERVE_OPENAPI:
         texts[f"openapi/{name}.json"] = without_prose(json.loads(openapi_of(name, program)))
     return texts
 

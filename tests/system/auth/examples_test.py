@@ -10,24 +10,19 @@ from tests.system.auth.operators_test import EXAMPLES
 from tests.system.service import Service, run_program
 
 CLIENT = "EBPCLI000042"
-DOCUMENT = json.loads((ROOT / "examples/beneficiary/api/openapi.json").read_text("utf-8"))
-SCHEMAS = DOCUMENT["components"]["schemas"]
-OTHER_ACCOUNT = SCHEMAS["BankAccountInput"]["example"] | {"iban": "ES7921000813610123456789"}
-
-
-def resolved(value):
-    if "$ref" not in value:
-        return value
-    kind, name = value["$ref"].split("/")[-2:]
-    return DOCUMENT["components"][kind][name]
-
-
-def example_of(operation):
-    """Returns the body and the headers."""
-    schema = operation.get("requestBody", {}).get("content", {}).get("application/json", {}).get("schema", {})
-    headers = {one["name"]: one["example"] for one in map(resolved, operation.get("parameters", []))
-               if one["in"] == "header" and "example" in one}
-    return resolved(schema).get("example"), headers
+ACCOUNT = {"account_holder": "Acme Iberia SL", "currency": "EUR", "iban": "ES9121000418450200051332",
+           "bank": {"name": "CaixaBank", "country_code": "ES"}}
+OTHER_ACCOUNT = ACCOUNT | {"iban": "ES7921000813610123456789"}
+BENEFICIARY = {"name": "Acme Iberia SL", "type": "business", "aliases": ["acme-es"], "bank_accounts": [ACCOUNT]}
+BODIES = {
+    "POST /v1/clients/{client_id}/beneficiaries": BENEFICIARY,
+    "PATCH /v1/beneficiaries/{id}": {"reference_information": "Invoice"},
+    "POST /v1/beneficiaries/{id}/bank-accounts": OTHER_ACCOUNT,
+    "PATCH /v1/beneficiaries/{id}/bank-accounts/{account_id}": {"account_holder": "Acme SL"},
+    "POST /v1/beneficiaries/{id}:screening-result": {"status": "clear"},
+    "POST /beneficiaries": {"client_id": CLIENT, "name": "Acme Iberia SL"},
+    "PATCH /beneficiaries/{id}": {"reference_information": "Invoice"},
+}
 
 
 class ExamplesCase(AuthCase):
@@ -49,18 +44,17 @@ class ExamplesCase(AuthCase):
 
 class ExamplesTest(ExamplesCase):
     def create(self, service, token):
-        created = send(service, token, f"POST /v1/clients/{CLIENT}/beneficiaries",
-                       SCHEMAS["BeneficiaryInput"]["example"])
+        created = send(service, token, f"POST /v1/clients/{CLIENT}/beneficiaries", BENEFICIARY)
         self.assertEqual(created.status, 201, created)
         return json.loads(created.body)
 
-    def test_beneficiarys_examples_work_for_exactly_the_callers_that_the_report_names(self):
+    def test_beneficiarys_routes_work_for_exactly_the_callers_that_the_report_names(self):
         service = self.serve(EXAMPLES["beneficiary"], "--oidc_write_scope=write")
         access = self.access("beneficiary", "--subscriptions")
         owner, stranger = (self.token(clients=[client], scope="write") for client in (CLIENT, "EBPCLI000001"))
         reader, staff = (self.token(clients="*", roles=["reviewer", "eraser"], scope=one) for one in ("read", "write"))
-        for path, operations in DOCUMENT["paths"].items():
-            for method, operation in operations.items():
+        for path, operations in self.paths(service).items():
+            for method in operations:
                 if path.startswith("/v1/operations"):
                     continue
                 route, made = f"{method.upper()} {path}", self.create(service, owner)
@@ -70,11 +64,12 @@ class ExamplesTest(ExamplesCase):
                          "/v1/beneficiary-requirements": "?bank_country=ES&currency=EUR"}.get(path, "")
                 if path.endswith(":erase"):
                     send(service, owner, f"DELETE /v1/beneficiaries/{made['id']}")
-                body, headers = example_of(operation)
+                body = BODIES.get(route)
+                headers = {"Prefer": "wait=3"} | ({"If-Match": "*"} if method == "patch" else {})
                 admitted, refused = owner, [stranger]
                 if access[route].startswith("every caller"):
                     admitted, refused = stranger, []
-                elif not access[route].endswith("its client"):
+                elif "role" in access[route] or "all clients" in access[route]:
                     admitted, refused = staff, [owner]
                 with self.subTest(route):
                     for token in refused if method == "get" else [*refused, reader]:

@@ -193,7 +193,7 @@ class Run:
                 self.wrong.append("SIGTERM did not end it with 0")
         dumps = {name: tables(self.arguments.dump, self.directory / name) for name in self.queries}
         names = {line.split()[0] for line in dumps["one"].splitlines()}
-        if len(set(dumps.values())) != 1 or not names >= {"detail.v2", "list.v2", "compat.v2"}:
+        if len(set(dumps.values())) != 1 or not names >= {"directory.v1", "compat.v2"}:
             self.wrong.append(data_fault(f"the tables differ: {dumps}"))
 
     def check_topics_made_anew(self):

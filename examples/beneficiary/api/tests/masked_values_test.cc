@@ -46,7 +46,7 @@ commands::v1::SyncFromBos Row(const std::string& text, const std::string& iban) 
   types::v1::BankAccount& account = *image.mutable_bank_accounts(0);
   account.set_account_holder(absl::StrCat(text, " Holder"));
   account.set_iban(iban);
-  account.set_account_number(absl::StrCat(text, "123"));
+  account.set_account_number(absl::StrCat(text, "1332"));
   image.mutable_regulatory()->set_inn(absl::StrCat(text, "inn"));
   return command;
 }

@@ -15,7 +15,6 @@ namespace beneficiary::compat {
 namespace app = daybook::app;
 namespace json = boost::json;
 namespace types = ::beneficiary::types::v1;
-using app::Fields;
 using daybook::Violation;
 
 namespace {

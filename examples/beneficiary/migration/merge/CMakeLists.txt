@@ -1,7 +1,7 @@
 # The aggregate's commands and events for BOS. They are members of the aggregate, so they join its library.
 target_sources(beneficiary_domain PRIVATE
-  agreed.cc bos_ids.cc bos_image.cc bos_sync.cc changes_here.cc client.cc conflicts.cc field_merge.cc losses.cc masking.cc
-  rescreening.cc tracking.cc write_notes.cc)
+  agreed.cc bos_ids.cc bos_image.cc bos_sync.cc changes_here.cc client.cc conflicts.cc field_merge.cc losses.cc
+  masking.cc rescreening.cc tracking.cc write_notes.cc)
 
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(beneficiary_merge_test

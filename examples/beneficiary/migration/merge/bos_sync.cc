@@ -511,9 +511,9 @@ events::v1::BeneficiaryRegistered RegisteredFrom(const commands::v1::SyncFromBos
 // the times are unknown or too close, or if one side has removed a part that the other has changed. Each overwritten
 // value is in a ConflictResolved. A change of a bank that accounts share does not bring back a removed account.
 //
-// The first image with a write-back undoes no later change of this service, and brings the key of a beneficiary that was
-// created here. A write-back from another log, such as this service before a restore, counts as a change of BOS. Rows
-// that an earlier release left out of this log are added, even if the images are equal.
+// The first image with a write-back undoes no later change of this service, and brings the key of a beneficiary that
+// was created here. A write-back from another log, such as this service before a restore, counts as a change of BOS.
+// Rows that an earlier release left out of this log are added, even if the images are equal.
 //
 // With `erase_masked`, masking wins over this service's changes, and BeneficiaryMasked precedes SyncedFromBos.
 Beneficiary::Decision Beneficiary::Decide(const State& s, const commands::v1::SyncFromBos& c, const Context& context) {

@@ -47,7 +47,7 @@ class Queue {
     // This instance works for it, and not another one. Quick, and calls nothing here.
     std::function<bool(const std::string& beneficiary)> is_here;
     std::function<bool(const std::string& beneficiary)> is_refused;  // it waits for a person
-    // The mark of what was refused as it is now (MarkOf in domain/bos_image.h); "" = not known.
+    // The mark of what was refused as it is now (MarkOf in merge/bos_image.h); "" = not known.
     std::function<std::string(const std::string& beneficiary, const v1::Refusal& refusal)> mark_of;
     std::function<Scope()> scope = nullptr;  // null = the only partition
     // List the beneficiaries whose changes are in their backoff, and load one. Both may be null.

@@ -92,11 +92,6 @@ void ReadPlainBody(const CommandRoute& route, const http::Request& request, Writ
   FillFromPath(route, request, *write.command, malformed);
 }
 
-// With plain JSON, a request cannot choose an enum's zero value, although a response may have null for it.
-bool RefusesNull(const FieldDescriptor& field) {
-  return ApiOf(field).not_null() || (field.enum_type() != nullptr && IsNullIfEmpty(field));
-}
-
 // Reports the members that the options of their fields do not allow. ReadMessage reports everything else.
 void CheckMembers(const boost::json::value& value, const google::protobuf::Descriptor& type, WriteKind kind,
                   const std::string& pointer, BodyFindings& found) {
@@ -108,7 +103,7 @@ void CheckMembers(const boost::json::value& value, const google::protobuf::Descr
     const auto place = [&] { return pointer + PointerStep(name); };
     if (!IsWritable(*field, kind)) {
       daybook::internal::AddViolation(found.malformed, place(), "UNKNOWN_FIELD", "This request cannot set the field.");
-    } else if (member.value().is_null() && kind == WriteKind::kUpdate && RefusesNull(*field)) {
+    } else if (member.value().is_null() && kind == WriteKind::kUpdate && PatchRefusesNull(*field)) {
       found.broken_rules.push_back({place(), "REQUIRED", "This field always has a value, so null cannot clear it."});
     } else if (field->message_type() != nullptr && member.value().is_array()) {
       const boost::json::array& elements = member.value().get_array();

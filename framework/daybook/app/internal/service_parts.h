@@ -220,7 +220,7 @@ struct ModelPart {
 struct ViewPart {
   enum class Kind { kOne, kList, kTotals };
 
-  // Returns the message fields that App::Showing names, from the outermost one. It is empty if there are no such fields.
+  // Returns the message fields that App::Showing names, outermost first, or none if they do not exist.
   std::vector<const google::protobuf::FieldDescriptor*> ShownFields() const;
   // Returns the path's variables that make the rows' keys.
   std::vector<std::string> KeyVariables() const;

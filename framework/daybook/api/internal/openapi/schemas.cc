@@ -101,9 +101,9 @@ json::object Schemas::Of(const pb::FieldDescriptor& field, Use use) {
     if (rule.required()) schema[field.is_map() ? "minProperties" : "minItems"] = 1;
     if (rule.has_max_items()) schema[field.is_map() ? "maxProperties" : "maxItems"] = rule.max_items();
   }
-  const bool is_nullable = (field.has_presence() || IsNullIfEmpty(field) || use == Use::kPatch) &&
-                           !ApiOf(field).not_null() && !(is_request && codec::internal::NeedsValue(field));
-  if (!is_nullable) return schema;
+  const bool has_null = use == Use::kPatch ? !PatchRefusesNull(field)
+                                           : (field.has_presence() || IsNullIfEmpty(field)) && !ApiOf(field).not_null();
+  if (!has_null || (is_request && codec::internal::NeedsValue(field))) return schema;
   return {{"anyOf", json::array{std::move(schema), json::object{{"type", "null"}}}}};
 }
 

@@ -28,6 +28,11 @@ inline bool IsNullIfEmpty(const google::protobuf::FieldDescriptor& field) {
          !ApiOf(field).not_null();
 }
 
+// With plain JSON, a PATCH cannot choose an enum's zero value, although a response may have null for it.
+inline bool PatchRefusesNull(const google::protobuf::FieldDescriptor& field) {
+  return ApiOf(field).not_null() || (field.enum_type() != nullptr && IsNullIfEmpty(field));
+}
+
 inline std::string RestNameOf(const google::protobuf::FieldDescriptor& field) {
   const std::string& own = ApiOf(field).rest_name();
   return own.empty() ? std::string(field.name()) : own;

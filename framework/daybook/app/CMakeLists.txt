@@ -64,11 +64,14 @@ if(DAYBOOK_BUILD_TESTS)
     $<TARGET_PROPERTY:daybook_rpc_proto,INTERFACE_INCLUDE_DIRECTORIES>)
   add_dependencies(app_test daybook_rpc_proto)
   daybook_add_protos(daybook_access_test_proto ROOT ${CMAKE_CURRENT_SOURCE_DIR}/tests/proto
-    PROTOS access_test/v1/accounts.proto access_test/v1/courses.proto access_test/v1/wallets.proto)
+    PROTOS access_test/v1/accounts.proto access_test/v1/courses.proto access_test/v1/wallets.proto
+           requests_test/v1/notes.proto
+    DEPS daybook::proto)
   daybook_test(access_test SOURCES tests/access_test.cc tests/event_history_test.cc tests/indexed_list_test.cc
                                    tests/list_model_test.cc tests/query_test.cc tests/sorted_list_test.cc
                                    tests/live_reads_test.cc tests/row_parts_test.cc tests/totals_test.cc
                                    tests/held_saga_test.cc tests/policy_test.cc tests/state_at_test.cc
+                                   tests/own_requests_test.cc
     DEPS daybook::subscriptions daybook::http_testing daybook::testing daybook_access_test_proto Boost::json
          gRPC::grpc++
     SLOW ListModelTest.*)

@@ -9,7 +9,6 @@ import sys
 import tempfile
 import unittest
 
-from stack.base import wait_until
 from tests import FIXTURES
 from tests.data_fault import data_fault
 from tests.repo.promise import kept

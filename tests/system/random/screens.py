@@ -53,7 +53,7 @@ def totals_difference(client: Client, log: Log, node: Node, caller: str) -> str:
 
 
 def filter_difference(client: Client, log: Log, node: Node, caller: str) -> str:
-    found = all_items(client, node, caller, "/wallets?owner.ne=ann&email.empty=false")
+    found = all_items(client, node, caller, "/wallets?owner.ne=ann&email.empty=false&email.prefix=MK")
     readable = [wallet for wallet in sorted(log) if client.history.may_use(caller, wallet)]
     wanted = [wallet for wallet in readable if owner_of(wallet) != "ann" and address_of(client, log, wallet)]
     ids = found if isinstance(found, web.Answer) else [row["id"] for row in found]

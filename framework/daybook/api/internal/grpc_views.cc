@@ -66,12 +66,13 @@ struct WireItems final : PageItems {
       : engine(own_engine), part(shown), field_tag(WireTagOf(items)) {}
 
   absl::Status Add(ListedRow& row) override {
-    const std::string etag = part.EtagField(engine, row.message());
+    const std::string etag = part.has_etag() ? part.EtagField(engine, row.message(), row.revision()) : "";
     AppendVarint(bytes += field_tag, row.shown().size() + etag.size());
     bytes.append(row.shown()).append(etag);
     return absl::OkStatus();
   }
   void Clear() override { bytes.clear(); }
+  std::string* buffer() override { return &bytes; }
 
   Engine& engine;
   const ShownPart& part;

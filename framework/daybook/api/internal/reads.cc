@@ -222,7 +222,8 @@ absl::StatusOr<ShownRow> ReadRow(const Api& api, const ViewRoute& route, const C
 }
 
 std::string WireOf(const Api& api, const ViewRoute& route, ShownRow row) {
-  return std::move(row.bytes.append(route.shown.EtagField(api.engine, *row.message)));
+  const ShownPart& part = route.shown;
+  return std::move(row.bytes.append(part.EtagField(api.engine, *row.message, part.RevisionOf(*row.message))));
 }
 
 }  // namespace daybook::app::internal

@@ -32,6 +32,7 @@ class JsonPage {
   std::string& NextItem();
   void Clear() { json_ = kStart; }
   std::string_view items() const { return json_; }
+  std::string& buffer() { return json_; }
 
   std::string Finish(const std::string& next_cursor, const std::optional<Total>& total) &&;
 

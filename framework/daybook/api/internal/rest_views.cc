@@ -20,6 +20,7 @@ namespace {
 struct JsonItems final : PageItems {
   absl::Status Add(ListedRow& row) override { return row.AppendJson(json.NextItem()); }
   void Clear() override { json.Clear(); }
+  std::string* buffer() override { return &json.buffer(); }
 
   JsonPage json;
 };

@@ -148,9 +148,8 @@ std::optional<Revision> ShownPart::RevisionOf(const Message& row) const {
   return Revision(static_cast<std::uint64_t>(row.GetReflection()->GetInt64(row, field)));
 }
 
-std::string ShownPart::EtagField(Engine& engine, const Message& row) const {
-  const std::optional<Revision> revision = etag_field_ != nullptr ? RevisionOf(row) : std::nullopt;
-  if (!revision || etag_field_->type() != FieldDescriptor::TYPE_STRING) return "";
+std::string ShownPart::EtagField(Engine& engine, const Message& row, std::optional<Revision> revision) const {
+  if (!has_etag() || !revision || etag_field_->type() != FieldDescriptor::TYPE_STRING) return "";
   std::vector<StreamId> streams;  // they matter only after a restore
   if (const std::string id = engine.history().timeline() != 0 ? TextOf(row, "id") : ""; !id.empty()) {
     for (const std::string& category : EngineCore::Of(engine).categories()) streams.emplace_back(category, id);

@@ -40,7 +40,8 @@ class ShownPart {
   absl::StatusOr<std::unique_ptr<Message>> Parse(std::string_view bytes) const;
 
   // Returns the field `etag` of the shown type in wire format; "" unless it has such a grpc_only field.
-  std::string EtagField(Engine& engine, const Message& row) const;
+  std::string EtagField(Engine& engine, const Message& row, std::optional<Revision> revision) const;
+  bool has_etag() const { return etag_field_ != nullptr; }
 
   // Returns the row's field `version`, if it has one.
   std::optional<Revision> RevisionOf(const Message& row) const;

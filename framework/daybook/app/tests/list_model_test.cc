@@ -215,6 +215,15 @@ class ListModelTest : public CoursesTest {
     });
   }
 
+  void AddTitlePrefix(ModelRequest& request) {
+    // Each prefix has the ranks of the titles that start with it.
+    static const std::vector<std::pair<std::string, std::set<int>>> prefixes = {
+        {"e", {0, 1, 2}}, {"ÉMILE", {1, 2}}, {" emile  z", {2}}, {"gulliver's", {5}}, {"ol-strass", {8}}, {"mile", {}}};
+    const auto& prefix = prefixes[Below(prefixes.size())];
+    request.Add("title.prefix", prefix.first);
+    request.Require(kTitleField, [&prefix](const ModelValue* value) { return prefix.second.contains(value->rank); });
+  }
+
   void RestrictCaller(ModelRequest& request) {
     request.tenants = std::array{"acme", "tiny", "ACME,acme2", "acme,nobody,tiny", "nobody"}[Below(5)];
     const std::set<std::string> tenants = absl::StrSplit(request.tenants, ',');
@@ -288,6 +297,7 @@ class ListModelTest : public CoursesTest {
       if (Below(24) == 0) AddEmptiness(field, request);
     }
     if (Below(3) == 0) AddSearch(request);
+    if (Below(8) == 0) AddTitlePrefix(request);
     return request;
   }
 
@@ -300,6 +310,7 @@ class ListModelTest : public CoursesTest {
     if (Below(4) == 0) AddRange(kTitleField, request);
     if (Below(4) == 0) AddExclusion(kTitleField, request);
     if (Below(4) == 0) AddEmptiness(kStartField, request);
+    if (Below(6) == 0) AddTitlePrefix(request);
     if (Below(4) == 0) {
       request.Add("starts_at.gte", "2026-11-01T00:00:00Z");
       request.Require(kStartField, [](const ModelValue* value) { return value->rank >= 3; });

@@ -147,6 +147,17 @@ bool HasAnyValue(const Message& message, const FieldDescriptor& field, const std
   return false;
 }
 
+ExactRow ExactRowOf(const Message& message) {
+  const google::protobuf::Descriptor& type = *message.GetDescriptor();
+  ExactRow row(static_cast<std::size_t>(type.field_count()));
+  for (int i = 0; i < type.field_count(); ++i) {
+    const google::protobuf::Descriptor* const inner = type.field(i)->message_type();
+    if (inner != nullptr && inner->well_known_type() != google::protobuf::Descriptor::WELLKNOWNTYPE_TIMESTAMP) continue;
+    row[static_cast<std::size_t>(i)] = ExactValuesOf(message, *type.field(i));
+  }
+  return row;
+}
+
 bool IsEmptyField(const Message& message, const FieldDescriptor& field) {
   const google::protobuf::Reflection& reflection = *message.GetReflection();
   if (field.is_repeated()) return reflection.FieldSize(message, &field) == 0;

@@ -33,6 +33,10 @@ std::vector<std::string> ExactValuesOf(const Message& message, const FieldDescri
 
 // Returns whether ExactValuesOf has any of these values.
 bool HasAnyValue(const Message& message, const FieldDescriptor& field, const std::set<std::string>& exact);
+
+// Has ExactValuesOf for each field of a message, by the field's index. A nested message other than a time has none.
+using ExactRow = std::vector<std::vector<std::string>>;
+ExactRow ExactRowOf(const Message& message);
 // Returns whether the field is absent, has no elements, or is an empty text. A field that cannot be absent is also
 // empty if it is zero or false, because protobuf does not tell that from unset.
 bool IsEmptyField(const Message& message, const FieldDescriptor& field);

@@ -141,12 +141,17 @@ absl::StatusOr<ListCriteria> ListCriteria::Parse(const ListFields& list,
   return criteria;
 }
 
-bool ListCriteria::Admits(const Message& row) const {
+bool ListCriteria::Admits(const Message& row, const ExactRow* exact) const {
+  const auto has_any = [&](const FieldDescriptor& field, const Values& given) {
+    if (exact == nullptr) return HasAnyValue(row, field, given.exact);
+    return std::ranges::any_of((*exact)[static_cast<std::size_t>(field.index())],
+                               [&](const std::string& value) { return given.exact.contains(value); });
+  };
   for (const auto& [field, wanted] : values) {
-    if (!HasAnyValue(row, *field, wanted.exact)) return false;
+    if (!has_any(*field, wanted)) return false;
   }
   for (const auto& [field, unwanted] : excluded) {
-    if (HasAnyValue(row, *field, unwanted.exact)) return false;
+    if (has_any(*field, unwanted)) return false;
   }
   for (const auto& [field, is_empty] : emptiness) {
     if (IsEmptyField(row, *field) != is_empty) return false;

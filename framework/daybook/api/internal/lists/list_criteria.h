@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "daybook/api/internal/lists/field_values.h"
 #include "daybook/api/internal/lists/list_fields.h"
 #include "daybook/api/internal/lists/list_index.h"
 
@@ -42,7 +43,8 @@ struct ListCriteria {
   static absl::StatusOr<ListCriteria> Parse(const ListFields& list,
                                             const std::vector<std::pair<std::string, std::string>>& parameters);
 
-  bool Admits(const Message& row) const;
+  // `exact` is null, or has the same row's values, which saves reading them through reflection.
+  bool Admits(const Message& row, const ExactRow* exact = nullptr) const;
 
   const ListFields* list;
   std::map<const FieldDescriptor*, Values> values = {};

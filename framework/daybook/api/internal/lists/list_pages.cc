@@ -42,6 +42,13 @@ constexpr std::size_t kRowsSortedMax = 10'000;
 // A walk through one client's rows gives way to the index once this many more have missed than matched.
 constexpr std::size_t kDenseMissesMin = 4;
 
+// A growing buffer copies the page about once more. So the first rows give an estimate of the page's size.
+constexpr std::size_t kRowsSampled = 2;
+void ReserveForPage(std::string* buffer, std::size_t limit) {
+  constexpr std::size_t kReservedBytesMax = 256 << 10;
+  if (buffer != nullptr) buffer->reserve(std::min(buffer->size() / kRowsSampled * limit * 5 / 4, kReservedBytesMax));
+}
+
 bool NamesUnreadableClient(const RowKey& key, const Condition& condition) {
   return std::any_of(key.parts.begin(), key.parts.end(), [&](const auto& part) {
     return part.first == condition.owner_field() && !condition.caller().readable.Contains(part.second);
@@ -84,8 +91,9 @@ struct PageFiller {
     return false;
   }
 
-  bool IsWanted(std::string_view key, const Message& row) const {
-    return !IsOfOtherPath(*route.part, request.prefix, key, row) && criteria.Admits(row);
+  bool IsWanted(std::string_view key, const ListedRow& row) const {
+    return !IsOfOtherPath(*route.part, request.prefix, key, row.message()) &&
+           criteria.Admits(row.message(), row.exact());
   }
 
   absl::StatusOr<Page> From(Rows& rows) const {
@@ -111,7 +119,7 @@ struct PageFiller {
       }
       if (!found) return page;
       if (read == kRowsReadMax || bytes > kPageBytesMax) break;
-      const bool is_wanted = IsWanted(rows.key(), row.message());
+      const bool is_wanted = IsWanted(rows.key(), row);
       if (page.size == request.limit && (is_wanted || !looks_ahead)) break;
       last = rows.position();
       ++read;
@@ -119,7 +127,7 @@ struct PageFiller {
       if (is_wanted) {
         row.NoteSent();
         DAYBOOK_RETURN_IF_ERROR(items.Add(row));
-        ++page.size;
+        if (++page.size == kRowsSampled) ReserveForPage(items.buffer(), request.limit);
       } else if (matches == Matches::kDense && read > 2 * page.size + kDenseMissesMin) {
         return std::nullopt;
       }
@@ -136,7 +144,7 @@ struct PageFiller {
       DAYBOOK_ASSIGN_OR_RETURN(const bool found, NextReadable(rows, budget, row));
       if (!found) return Total{total.rows, !budget.IsSpent()};
       bytes += rows.value().size();
-      if (!IsWanted(rows.key(), row.message())) {
+      if (!IsWanted(rows.key(), row)) {
         ++uncounted;
       } else if (total.rows == *route.part->total_max) {
         break;

@@ -29,6 +29,8 @@ class PageItems {
   virtual absl::Status Add(ListedRow& row) = 0;
   // Discards the rows so far, because the page starts again.
   virtual void Clear() = 0;
+  // Returns the string to which Add appends, if there is one.
+  virtual std::string* buffer() { return nullptr; }
 };
 
 struct Page {

@@ -14,7 +14,12 @@ constexpr std::size_t kParsedRowsBytes = std::size_t{32} << 20U;
 constexpr std::size_t kParsedRowBytesMax = std::size_t{16} << 10U;  // as stored
 
 // The JSON has every field, so it also bounds the parsed message roughly.
-std::size_t MemoryOf(const ParsedRow& row) { return sizeof(row) + (row.stored.size() + row.json.size()) * 3; }
+std::size_t MemoryOf(const ParsedRow& row) {
+  std::size_t bytes = sizeof(row) + row.stored.size() * 4 + row.json.size() * 3;
+  for (const std::vector<std::string>& values : row.exact)
+    bytes += sizeof(values) + values.size() * sizeof(std::string);
+  return bytes;
+}
 
 }  // namespace
 
@@ -75,7 +80,8 @@ void ListedRow::NoteSent() {
   // The scratch message may still have the memory of larger rows.
   std::unique_ptr<Message> message(scratch_->New());
   message->CopyFrom(*scratch_);
-  auto row = std::make_shared<ParsedRow>(&view_, std::string(stored_), std::move(message), "", "");
+  auto row = std::make_shared<ParsedRow>(&view_, std::string(stored_), std::move(message), "", "",
+                                         ExactRowOf(*scratch_), revision());
   if (!shown_.empty()) row->shown = std::string_view(row->stored).substr(shown_.data() - stored_.data(), shown_.size());
   if (!part_.AppendJson(shown_, row->json).ok()) return;
   row->json.shrink_to_fit();

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
 #include "absl/synchronization/mutex.h"
+#include "daybook/api/internal/lists/field_values.h"
 #include "daybook/api/internal/shown_part.h"
 #include "daybook/app/internal/service_parts.h"
 
@@ -27,6 +29,8 @@ struct ParsedRow {
   std::unique_ptr<const Message> message;  // as ShownPart::Split leaves it
   std::string_view shown;                  // the bytes that the list shows, inside `stored`
   std::string json;                        // of those bytes
+  ExactRow exact;                          // of `message`, for filters
+  std::optional<Revision> revision;
 };
 
 // Keeps the rows that lists send repeatedly, so that each is parsed and printed once. A row is found by its stored
@@ -75,6 +79,11 @@ class ListedRow {
   // Moves to a stored row of the view's type, which must stay valid until the next call. Fails with UnreadableRow.
   absl::Status Load(std::string_view stored);
   const Message& message() const { return cached_ != nullptr ? *cached_->message : *scratch_; }
+  // Returns null unless the row is cached.
+  const ExactRow* exact() const { return cached_ != nullptr ? &cached_->exact : nullptr; }
+  std::optional<Revision> revision() const {
+    return cached_ != nullptr ? cached_->revision : part_.RevisionOf(*scratch_);
+  }
 
   // Returns the bytes of what the list shows of the row.
   std::string_view shown() const { return cached_ != nullptr ? cached_->shown : shown_; }

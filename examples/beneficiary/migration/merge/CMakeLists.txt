@@ -6,7 +6,8 @@ target_sources(beneficiary_domain PRIVATE
 if(DAYBOOK_BUILD_TESTS)
   daybook_test(beneficiary_merge_test
     SOURCES tests/bos_sync_property_test.cc tests/bos_sync_test.cc tests/client_test.cc tests/conflicts_test.cc
-            tests/erase_test.cc tests/masking_test.cc tests/other_log_test.cc tests/two_writers_test.cc
+            tests/erase_test.cc tests/masking_test.cc tests/only_here_test.cc tests/other_log_test.cc
+            tests/two_writers_test.cc
     DEPS beneficiary::domain daybook::testing
     SLOW BosSyncPropertyTest.*:SoundnessTest.*)
   # It has one thread, and replaces operator new, which Clang's ThreadSanitizer does not allow.

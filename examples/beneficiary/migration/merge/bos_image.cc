@@ -3,11 +3,13 @@
 #include <google/protobuf/message.h>
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "beneficiary/domain/internal/fields.h"
 #include "beneficiary/domain/internal/lists.h"
 #include "beneficiary/migration/merge/hash.h"
 #include "beneficiary/migration/merge/write_notes.h"
@@ -20,6 +22,14 @@ using types::v1::BosImage;
 namespace {
 
 constexpr std::string_view kAccountPrefix = "account ";  // and its key at BOS, or its id here
+
+constexpr auto kDetailsAtBos = std::to_array<std::string_view>(
+    {"name", "type", "email_notification", "reference_information", "reason_for_trade", "purpose_code"});
+
+// Write-back compares these parts as a whole, so it would stall at a field that BOS lacks.
+static_assert(internal::kAddressFields.size() == 9 && internal::kRegulatoryFields.size() == 6 &&
+                  internal::kAccountTextFields.size() == 9 && internal::kBankFields.size() == 3,
+              "Give BOS a column for the new field, and capture it (migration/README.md). Then update these counts.");
 
 void TakeAccount(std::string_view key, const BosImage& other, BosImage& image) {
   const auto is_it = [key](const BankAccount& account) { return account.legacy_id() == key || account.id() == key; };
@@ -38,11 +48,14 @@ bool SwapField(const std::string& name, google::protobuf::Message& a, google::pr
 
 }  // namespace
 
+bool IsDetailAtBos(std::string_view field) { return std::ranges::contains(kDetailsAtBos, field); }
+
 BosImage ImageForBos(const state::v1::BeneficiaryState& state) {
   BosImage image = state.bos_image();
   image.set_client_id(state.client_id());
   image.set_updated_at_us(state.updated_at_us());
-  *image.mutable_details() = state.details();
+  types::v1::Details details = state.details();
+  for (const std::string_view field : kDetailsAtBos) SwapField(std::string(field), *image.mutable_details(), details);
   image.set_active(state.active());
   image.set_deleted(state.removed());
   image.set_screening_status(state.screening().status());

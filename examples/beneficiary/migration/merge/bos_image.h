@@ -5,10 +5,14 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "beneficiary/state/v1/state.pb.h"
 
 namespace beneficiary {
+
+// Whether BOS has a column for this field of Details. Any other field exists only here: it is neither sent nor merged.
+bool IsDetailAtBos(std::string_view field);
 
 // A beneficiary as BOS would have it. What only BOS can know is as in its last image. A row of that image is left out
 // only if it was removed here.

@@ -84,7 +84,9 @@ void MergeDetails(const ThreeWay& w, std::vector<Event>& out) {
   const types::v1::Details& theirs = w.theirs.details();
   const types::v1::Details& ours = w.ours.details();
   events::v1::DetailsAmended e;
+  *e.mutable_details() = ours;
   for (const internal::DetailsField& field : internal::kDetailsTextFields) {
+    if (!IsDetailAtBos(field.name)) continue;
     *(e.mutable_details()->*field.edit)() =
         Merged(w, field.name, (base.*field.get)(), (theirs.*field.get)(), (ours.*field.get)());
   }

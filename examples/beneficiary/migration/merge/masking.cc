@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "beneficiary/migration/merge/bos_image.h"
+#include "daybook/v1/options.pb.h"
 
 namespace beneficiary::internal {
 
@@ -30,6 +31,17 @@ bool IsWhollyMasked(const types::v1::BosImage& image) {
          std::all_of(image.bank_accounts().begin(), image.bank_accounts().end(), IsMaskedAccount);
 }
 
+// BOS cannot mask the personal fields that it lacks.
+void ClearPersonalOnlyHere(types::v1::Details& details) {
+  const google::protobuf::Descriptor& type = *types::v1::Details::descriptor();
+  for (int i = 0; i < type.field_count(); ++i) {
+    const google::protobuf::FieldDescriptor* const field = type.field(i);
+    if (field->options().GetExtension(daybook::v1::personal) && !IsDetailAtBos(field->name())) {
+      types::v1::Details::GetReflection()->ClearField(&details, field);
+    }
+  }
+}
+
 }  // namespace
 
 // BOS's transaction may arrive in parts, and BOS may mask again what was added since.
@@ -50,6 +62,7 @@ events::v1::BeneficiaryMasked MaskedAfter(Beneficiary::State s, const std::vecto
   for (const Beneficiary::Event& event : events) std::visit([&s](const auto& e) { Beneficiary::Evolve(s, e); }, event);
   s.set_masked(true);
   s.clear_bos_image();
+  ClearPersonalOnlyHere(*s.mutable_details());
   // Hashes of earlier values are personal data, too.
   if (s.has_write_notes()) s.mutable_write_notes()->clear_removed_rows();
   for (state::v1::ChangeHere& change : *s.mutable_changes_here()) {

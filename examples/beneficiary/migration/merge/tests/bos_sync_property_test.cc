@@ -6,12 +6,14 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "beneficiary/domain/beneficiary.h"
 #include "beneficiary/domain/identity.h"
 #include "beneficiary/domain/tests/builders.h"
 #include "beneficiary/domain/tests/random.h"
+#include "beneficiary/migration/merge/bos_image.h"
 
 namespace beneficiary {
 namespace {
@@ -160,10 +162,11 @@ View Expected(const View& base, const View& theirs, const View& ours) {
 
 const std::vector<std::string> kTexts = {"", "a", "b", "c"};
 
-void ChangeText(Random& random, google::protobuf::Message& m) {
+void ChangeText(Random& random, google::protobuf::Message& m, bool (*may_change)(std::string_view) = nullptr) {
   std::vector<const google::protobuf::FieldDescriptor*> texts;
   for (int i = 0; i < m.GetDescriptor()->field_count(); ++i) {
     const auto* field = m.GetDescriptor()->field(i);
+    if (may_change != nullptr && !may_change(field->name())) continue;
     const bool is_text =
         field->cpp_type() == google::protobuf::FieldDescriptor::CPPTYPE_STRING && !field->is_repeated();
     if (is_text && field->name() != "id" && field->name() != "legacy_id") texts.push_back(field);
@@ -192,7 +195,7 @@ class Bos {
         image_.set_client_id(random_.Of(kTexts));
         break;
       case 1:
-        ChangeText(random_, *image_.mutable_details());
+        ChangeText(random_, *image_.mutable_details(), IsDetailAtBos);
         break;
       case 2:
         image_.mutable_details()->set_email_notification(random_.OneIn(2));

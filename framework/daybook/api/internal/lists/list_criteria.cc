@@ -144,8 +144,9 @@ absl::StatusOr<ListCriteria> ListCriteria::Parse(const ListFields& list,
 bool ListCriteria::Admits(const Message& row, const ExactRow* exact) const {
   const auto has_any = [&](const FieldDescriptor& field, const Values& given) {
     if (exact == nullptr) return HasAnyValue(row, field, given.exact);
-    return std::ranges::any_of((*exact)[static_cast<std::size_t>(field.index())],
-                               [&](const std::string& value) { return given.exact.contains(value); });
+    const std::vector<std::string>& own = (*exact)[static_cast<std::size_t>(field.index())];
+    if (given.exact.size() == 1) return std::ranges::contains(own, *given.exact.begin());
+    return std::ranges::any_of(own, [&](const std::string& value) { return given.exact.contains(value); });
   };
   for (const auto& [field, wanted] : values) {
     if (!has_any(*field, wanted)) return false;

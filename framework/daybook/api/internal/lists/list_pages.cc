@@ -82,7 +82,7 @@ struct PageFiller {
       if (!more) break;
       const std::string_view key = rows.key(), value = rows.value();
       if (withheld.Has(key)) continue;
-      if (!IsOfOtherType(*route.part->type, value)) {
+      if (row.HasType(value)) {
         DAYBOOK_RETURN_IF_ERROR(row.Load(value));
         if (condition.Admits(row.message()) && key.starts_with(request.prefix.text)) return true;
       }

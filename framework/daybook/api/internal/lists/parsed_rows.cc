@@ -3,9 +3,11 @@
 #include <functional>
 #include <utility>
 
+#include "daybook/api/internal/stored_rows.h"
 #include "daybook/base/hash.h"
 #include "daybook/base/internal/budget.h"
 #include "daybook/base/status.h"
+#include "daybook/codec/internal/row_writer.h"
 
 namespace daybook::app::internal {
 namespace {
@@ -60,6 +62,14 @@ void ParsedRowCache::Insert(std::uint64_t hash, std::shared_ptr<const ParsedRow>
   while (shard.bytes + bytes > shard_bytes_max_) shard.Evict(shard.slots[shard.next_evicted++ % kSlotsPerShard]);
   shard.bytes += bytes;
   slot.row = std::move(row);
+}
+
+bool ListedRow::HasType(std::string_view stored) {
+  const std::string_view mark = codec::internal::TypeMarkIn(stored);
+  if (mark == type_mark_) return true;
+  if (IsOfOtherType(*view_.type, stored)) return false;
+  type_mark_ = mark;
+  return true;
 }
 
 absl::Status ListedRow::Load(std::string_view stored) {

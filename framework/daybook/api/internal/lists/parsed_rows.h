@@ -76,6 +76,9 @@ class ListedRow {
   ListedRow(const ViewPart& view, const ShownPart& part, ParsedRowCache& cache)
       : view_(view), part_(part), cache_(cache) {}
 
+  // Returns whether a stored row has the view's type.
+  bool HasType(std::string_view stored);
+
   // Moves to a stored row of the view's type, which must stay valid until the next call. Fails with UnreadableRow.
   absl::Status Load(std::string_view stored);
   const Message& message() const { return cached_ != nullptr ? *cached_->message : *scratch_; }
@@ -98,6 +101,7 @@ class ListedRow {
   const ViewPart& view_;
   const ShownPart& part_;
   ParsedRowCache& cache_;
+  std::string type_mark_;  // of the last row that had the view's type
   std::string_view stored_;
   std::string_view shown_;
   std::uint64_t hash_ = 0;

@@ -31,7 +31,8 @@ SECTIONS = {
                 "topics/internal/query/": "Query service", "capture/": "Change data capture",
                 "(bus|kafka|topics)/": "Kafka clients", "subscriptions/": "Subscriptions", "erasure/": "Erasure",
                 "postgres/": "Read models"},
-    EXAMPLE: {"api/": "API", "screening/": "Screening", "write_back/": "Write-back", "switch/": "Switch"},
+    EXAMPLE: {"read_models/|migration/conflicts/": "API", "screening/": "Screening",
+              "migration/write_back/": "Write-back", "migration/switch/": "Switch"},
 }
 # The type and labels of metrics that need a broker and are registered through a helper. The first match counts.
 INDIRECT = {

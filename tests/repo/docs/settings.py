@@ -93,4 +93,5 @@ def split(helps: dict[str, str], of_framework: set[str], of_switch: set[str],
 
 def tables(root: pathlib.Path, binaries: dict[str, pathlib.Path]) -> dict[str, str]:
     helps = {name: subprocess.check_output([binaries[name], "--help"], text=True, timeout=60) for name in PROGRAMS}
-    return split(helps, defined_in(root, FRAMEWORK), defined_in(root, f"{EXAMPLE}/switch"), of_other_extensions(root))
+    of_switch = defined_in(root, f"{EXAMPLE}/migration/switch")
+    return split(helps, defined_in(root, FRAMEWORK), of_switch, of_other_extensions(root))

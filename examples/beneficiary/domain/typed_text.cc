@@ -56,7 +56,7 @@ void ForEachCharacter(std::string_view text, Visit visit) {
   for (std::size_t at = 0; at < text.size();) {
     const std::size_t start = at;
     UChar32 code = 0;
-    U8_NEXT_OR_FFFD(text, at, text.size(), code);
+    U8_NEXT_OR_FFFD(text, at, text.size(), code);  // NOLINT(bugprone-inc-dec-in-conditions): inside ICU's macro
     c = {code, KindOf(code, c), text.substr(start, at - start)};
     visit(c);
   }

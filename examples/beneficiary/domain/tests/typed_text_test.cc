@@ -60,8 +60,9 @@ TEST(TypedTextTest, CleaningTwiceChangesNothingMore) {
   for (const std::string& a : parts) {
     for (const std::string& b : parts) {
       for (const std::string& c : parts) {
+        const std::string text = std::string(a).append(b).append(c);
         for (const auto clean : {CleanText, CleanIdentifier, NormaliseCode}) {
-          EXPECT_EQ(clean(clean(a + b + c)), clean(a + b + c));
+          EXPECT_EQ(clean(clean(text)), clean(text));
         }
       }
     }

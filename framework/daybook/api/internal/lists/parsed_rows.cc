@@ -18,8 +18,7 @@ constexpr std::size_t kParsedRowBytesMax = std::size_t{16} << 10U;  // as stored
 // The JSON has every field, so it also bounds the parsed message roughly.
 std::size_t MemoryOf(const ParsedRow& row) {
   std::size_t bytes = sizeof(row) + row.stored.size() * 4 + row.json.size() * 3;
-  for (const std::vector<std::string>& values : row.exact)
-    bytes += sizeof(values) + values.size() * sizeof(std::string);
+  for (const std::vector<std::string>& values : row.exact) bytes += (1 + values.size()) * sizeof(std::string);
   return bytes;
 }
 

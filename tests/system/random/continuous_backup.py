@@ -15,7 +15,7 @@ from tests.system.random import restores
 from tests.system.random.backups import Backups
 from tests.system.random.deployment import run_tool
 from tests.system.random.history import Log, Write, outcome_in
-from tests.system.random.plan import MISTAKES, REPOSITORY_RESTORES
+from tests.system.random.plan import MISTAKES, REPOSITORY_RESTORES, WRONG_FILES
 from tests.system.random.report import Abort
 
 EPOCH = datetime.datetime.fromtimestamp(0, datetime.UTC)
@@ -73,6 +73,8 @@ class ContinuousBackup:
             last_words = "".join(self.follower.refusals[-1:])
             if may_refuse and (advice := re.findall(r"--accept_timeline=\w+", last_words)):
                 self._accept(advice)
+            if action in WRONG_FILES and (advice := re.findall(r"--supersede=\S+", last_words)):
+                self._confirm_move(advice)  # the operator has recreated the data directory from a copy
             return "" if self.follower.backed_up_until > begin else f"the backup does not catch up. {last_words}"
 
         self.report.require(6, "backup_stalls", behind)
@@ -120,6 +122,12 @@ class ContinuousBackup:
         if options != self.follower.options:
             self.report.note(f"the operator gives the follower {options[0]}")
             self.follower.set_options(options)
+
+    def _confirm_move(self, options: list[str]) -> None:
+        self.report.note(f"the operator runs a backup with {options[0]}")
+        with self.follower.stopped(signal.SIGKILL):
+            run_tool("backup", self.node.address("admin"), self.follower.repository, *options)
+            self.follower.refusals.clear()
 
     def _restore_lost_machine(self, target: int, latest: int | None) -> None:
         """The follower dies under load. The service outlives it until the test has read the log that will be lost."""

@@ -4,8 +4,9 @@ import json
 import re
 import uuid
 
+from stack import web
 from tests import ROOT
-from tests.system.auth.case import ACCOUNTS, AuthCase, bearer, grpc_code, send
+from tests.system.auth.case import ACCOUNTS, AuthCase, address, bearer, grpc_code, send
 from tests.system.auth.operators_test import EXAMPLES
 from tests.system.service import Service, run_program
 
@@ -67,7 +68,8 @@ class ExamplesTest(ExamplesCase):
                 body = BODIES.get(route)
                 headers = {"Prefer": "wait=3"} | ({"If-Match": "*"} if method == "patch" else {})
                 admitted, refused = owner, [stranger]
-                if access[route].startswith("every caller"):
+                # These two lists show each caller the rows of its own clients.
+                if access[route].startswith("every caller") or path in ("/v1/screening-reviews", "/v1/conflicts"):
                     admitted, refused = stranger, []
                 elif "role" in access[route] or "all clients" in access[route]:
                     admitted, refused = staff, [owner]
@@ -92,7 +94,8 @@ class ExamplesTest(ExamplesCase):
         operation = add(sender).headers["Operation-Location"]
         self.assertEqual([grpc_code(service, method, bearer(token), request) for token in (reader, sender, reader)],
                          ["PERMISSION_DENIED", "OK", "PERMISSION_DENIED"])
-        batch = send(service, reader, "POST /v1/operations:batch", {"requests": [{"method": "DELETE", "path": path}]})
+        batch = web.ask(f"http://{address(service, 'rest')}/v1/operations:batch", "POST",
+                        {"requests": [{"method": "DELETE", "path": path}]}, 60, bearer(reader))
         self.assertIn(b"may only read", batch.body)
         send(service, sender, f"DELETE {path}")
         eraser = self.token("eraser", clients="*", roles="eraser", scope="write")

@@ -104,7 +104,10 @@ def differences(then, status, headers, body):
         old = json.loads(then["body"])
         if then["status"] >= 400:
             old.pop("detail", None)  # text for humans
-        found += lost(old, json.loads(body))
+        new = json.loads(body)
+        if then["request"].startswith("/v1/") and old.get("next_cursor") and new.get("next_cursor"):
+            del old["next_cursor"]  # Beneficiary's cursors have a new format; kept_cluster_test.py checks the refusal
+        found += lost(old, new)
     for name, key in (("ETag", "etag"), ("X-Total-Count", "total")):
         is_new = name == "ETag" and then[key] is None  # a response may gain a tag
         found += [] if is_new or headers.get(name) == then[key] else [f"{name} {headers.get(name)}, was {then[key]}"]

@@ -95,6 +95,13 @@ class PublishingTest(ClusterCase):
         self.assertEqual([subject for subject in subjects if subject != "daybook/omitted"],
                          [f"beneficiary/{path.rpartition('/')[2]}"], data_fault("old events were published again"))
 
+    def assert_old_list_cursors_are_refused(self, service, answers):
+        """They must not select a wrong page."""
+        for then in answers:
+            if then["request"].startswith("/v1/clients/") and (cursor := json.loads(then["body"]).get("next_cursor")):
+                status, _, body = service.request("GET", f"{then['request']}&cursor={cursor}")
+                self.assertEqual((status, json.loads(body).get("type")), (400, "urn:daybook:problem:cursor-malformed"))
+
     def assert_an_instance_a_query_service_and_a_new_instance_continue(self, release, *flags):
         self.name = f"{release}/cluster"
         facts, answers = kept.facts_of(self.name), kept.lines_of(f"{self.name}/answers.ndjson.gz")
@@ -104,6 +111,7 @@ class PublishingTest(ClusterCase):
         query = self.enterContext(Service(BENEFICIARY, folder / "data", "--queries_only",
                                           f"--kafka_brokers={self.broker.bootstrap}"))
         self.assert_answers(query, answers)
+        self.assert_old_list_cursors_are_refused(query, answers)
 
         instance = self.instance(self.unpack(f"{self.name}/data.tar.xz") / "data", *flags)
         self.assert_retries(instance, f"{self.name}/retries.ndjson.gz")

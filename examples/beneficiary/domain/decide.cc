@@ -232,7 +232,7 @@ Decision PendingScreening(const State& s, const std::string& review, const Conte
   return daybook::Emit(std::move(e));
 }
 
-// The commands that release 0.2.0 has stored have no subject, so only their actor shows where they are from.
+// Commands stored by release 0.2.0 have no subject, so only the actor identifies their sender.
 bool IsFromScreening(const Context& context) {
   return context.actor == kScreeningProcess && context.RunsProcess(kScreeningProcess);
 }

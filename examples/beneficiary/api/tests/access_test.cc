@@ -34,7 +34,7 @@ struct RouteRequest {
   std::string route;
   std::string target;
   std::string body;
-  bool forbids = false;  // it refuses a caller who may not have the client
+  bool forbids = false;  // the route refuses a caller without access to the client
 };
 
 class AccessTest : public AccessFixture {

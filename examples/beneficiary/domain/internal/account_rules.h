@@ -18,7 +18,7 @@ inline constexpr std::string_view kBankIdentifierPointer = "/bank_accounts/0/ban
 // Returns the row for payments in `currency` to a bank in `country`, or else the default row.
 const AccountData& AccountRules(std::string_view country, std::string_view currency, types::v1::EntityType type);
 
-// Returns the country of the bank, else that of the IBAN, else that of the BIC. It is empty if there is none.
+// Returns the bank's country. It falls back to the IBAN's country, then to the BIC's, and finally to "".
 std::string_view CountryOf(const types::v1::BankAccount& account, IbanFault iban);
 
 // Returns an account's row, or null if it has no country. Where payments require an IBAN, the IBAN's country decides.

@@ -31,7 +31,7 @@ class BosApi {
   void Read(const daybook::http::Request& request, daybook::http::Responder responder, ReadLength length,
             absl::AnyInvocable<daybook::http::Response()> read);
 
-  // Returns the instance that is served; "" while there is none. kFailedPrecondition: there are several.
+  // Returns the served instance, or "" if none exists yet. Fails with kFailedPrecondition if several exist.
   absl::StatusOr<std::string> Instance() const;
 
   absl::StatusOr<CompatPage> Page(const daybook::app::Caller& caller, const CompatRequest& request) const;

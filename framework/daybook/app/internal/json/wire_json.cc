@@ -59,7 +59,7 @@ class WirePrinter {
     return true;
   }
 
-  // Returns 0, which is no field's tag, for damaged bytes.
+  // Returns the invalid tag 0 if the bytes are damaged.
   static std::uint64_t TakeTag(std::string_view& wire) {
     if (wire.empty()) return kEnd;
     std::uint64_t tag = 0;

@@ -43,6 +43,9 @@ rocksdb::ReadOptions Reading();
 // LZ4, 16 MB write buffers, a Bloom filter over whole keys, blocks of `block_bytes`.
 rocksdb::ColumnFamilyOptions OrderedFamily(const std::shared_ptr<rocksdb::Cache>& cache, std::size_t block_bytes);
 
+// Returns the options of a key-value table, which is tuned for reads of single rows.
+rocksdb::ColumnFamilyOptions KeyValueFamily(const std::shared_ptr<rocksdb::Cache>& cache);
+
 struct FamilySettings {
   std::shared_ptr<rocksdb::Cache> cache;
   absl::Duration outcome_retention;

@@ -4,6 +4,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 
 #include "daybook/base/strings.h"
 #include "daybook/store/rocks/internal/rocksdb_versions.h"
@@ -15,24 +16,30 @@ namespace {
 // sequence number above one byte for the type. RocksDB's memtablerep.h declares this format frozen.
 class BytewiseEntries final : public rocksdb::MemTableRep::KeyComparator {
  public:
-  int operator()(const char* entry, const char* other) const override { return (*this)(entry, decode_key(other)); }
-
+  int operator()(const char* entry, const char* other) const override {
+    return Order(decode_key(entry), decode_key(other));
+  }
   int operator()(const char* entry, const rocksdb::Slice& other) const override {
-    const rocksdb::Slice key = decode_key(entry);
-    const std::size_t common = std::min(key.size(), other.size()) - kWordBytes;
-    for (std::size_t at = 0; at < common; at += kWordBytes) {
-      // The last word may reach into a trailer, whose bytes are shifted out.
-      const std::size_t excess_bits = 8 * (kWordBytes - std::min(kWordBytes, common - at));
-      const std::uint64_t left = ReadBigEndian64(key.data() + at) >> excess_bits;
-      const std::uint64_t right = ReadBigEndian64(other.data() + at) >> excess_bits;
-      if (left != right) return Compare(left, right);
-    }
-    if (key.size() != other.size()) return Compare(key.size(), other.size());
-    return Compare(SequenceOf(other), SequenceOf(key));  // the newest first
+    return Order(decode_key(entry), other);
   }
 
  private:
   static constexpr std::size_t kWordBytes = 8;  // also the size of the trailer
+
+  static int Order(const rocksdb::Slice& key, const rocksdb::Slice& other) {
+    const std::size_t common = std::min(key.size(), other.size()) - kWordBytes;
+    std::size_t at = 0;
+    while (at < common && std::memcmp(key.data() + at, other.data() + at, kWordBytes) == 0) at += kWordBytes;
+    if (at < common) {
+      const std::uint64_t left = ReadBigEndian64(key.data() + at);
+      const std::uint64_t right = ReadBigEndian64(other.data() + at);
+      // The last word may reach into a trailer, where a difference does not count.
+      const auto equal_bytes = static_cast<std::size_t>(std::countl_zero(left ^ right)) / 8;
+      if (at + equal_bytes < common) return left < right ? -1 : 1;
+    }
+    if (key.size() != other.size()) return Compare(key.size(), other.size());
+    return Compare(SequenceOf(other), SequenceOf(key));  // the newest first
+  }
 
   static int Compare(std::uint64_t a, std::uint64_t b) { return static_cast<int>(a > b) - static_cast<int>(a < b); }
   static std::uint64_t SequenceOf(const rocksdb::Slice& key) {

@@ -121,7 +121,7 @@ class RocksKeyValue : public KeyValue {
   // Makes tables of the families that are open.
   void AddTables();
   absl::Status CheckFormat();
-  rocksdb::ColumnFamilyOptions TableOptions() const { return OrderedFamily(cache_, 8 * 1024); }
+  rocksdb::ColumnFamilyOptions TableOptions() const { return KeyValueFamily(cache_); }
   TableId Add(std::string_view name, rocksdb::ColumnFamilyHandle* family) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status RemoveTombstones();
   absl::Status StageAndWrite(const WriteBatch& batch, Durability durability) ABSL_SHARED_LOCKS_REQUIRED(order_mu_);

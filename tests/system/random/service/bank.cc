@@ -13,6 +13,7 @@
 #include "daybook/app/app.h"
 #include "daybook/app/json_calls.h"
 #include "daybook/auth/oidc.h"
+#include "daybook/codec/copy_fields.h"
 #include "daybook/core/outbox.h"
 #include "daybook/erasure/sweep.h"
 #include "daybook/postgres/database.h"
@@ -237,6 +238,12 @@ void AddEffects(daybook::App& app) {
   }
 }
 
+v1::Post ToPost(const v1::PostRequest& request) {
+  v1::Post command;
+  daybook::codec::CopyFields(request.posting(), command);
+  return command;
+}
+
 template <class W>
 int Main(int argc, char** argv) {
   daybook::App app({.name = "bank", .about = "Wallets, for the random test.", .version = "1"});
@@ -247,6 +254,7 @@ int Main(int argc, char** argv) {
   if (Has("protect")) app.Protect<W>(Own());
   Restrict(app.Command<W, v1::Open>(Method::kPut, "/wallets/{id}"));
   Restrict(app.Command<W, v1::Post>(Method::kPost, "/wallets/{id}:post"));
+  Restrict(app.Command<W, v1::Post>(Method::kPost, "/wallets/{id}/entries").From(ToPost, {.body = "posting"}));
   Restrict(app.Command<W, v1::Forget>(Method::kPost, "/wallets/{id}:forget"));
   AddReads<W>(app);
   AddEffects<W>(app);

@@ -72,12 +72,12 @@ void DeclareReads(App& app) {
       .Showing("beneficiary")
       .FilteredBy(ToListFilters)
       .IndexedBy("status", "instance", "currencies", "bank_countries", "ibans")
-      .SearchedBy("names");
+      .SearchedBy("joined_names");
   // [list]
-  app.List<Directory, Detail>("/v1/screening-reviews")
+  app.List<Directory, rows::v1::Review>("/v1/screening-reviews")
       .Showing("beneficiary")
       .FilteredBy(ToReviewFilters)
-      .IndexedBy("queues");
+      .IndexedBy("queue");
   app.Lookup("/v1/beneficiary-requirements", ListRequirements);
 }
 

@@ -92,13 +92,7 @@ daybook::CommandOr<commands::v1::RecordScreeningResult> ToRecordScreeningResult(
   if (to.status() == types::v1::SCREENING_STATUS_UNSPECIFIED) {
     return std::unexpected(Violation{"/status", "REQUIRED", "Expected clear, blocked or pending."});
   }
-  if (!request.has_checked_at()) return to;
-  const google::protobuf::Timestamp& time = request.checked_at();
-  if (time.seconds() < TimeUtil::kTimestampMinSeconds || time.seconds() > TimeUtil::kTimestampMaxSeconds ||
-      time.nanos() < 0 || time.nanos() > 999'999'999) {
-    return std::unexpected(Violation{"/checked_at", "NOT_A_TIME", "Expected a time of the years 1 to 9999."});
-  }
-  to.set_checked_at_us(time.seconds() * 1'000'000 + time.nanos() / 1000);
+  if (request.has_checked_at()) to.set_checked_at_us(TimeUtil::TimestampToMicroseconds(request.checked_at()));
   return to;
 }
 
@@ -121,13 +115,13 @@ daybook::ListFilters ToListFilters(const api::v1::ListBeneficiariesRequest& requ
   add("currencies", NormaliseCode(request.currency()));
   add("bank_countries", ListedCountry(request.bank_country()));
   add("ibans", NormaliseIban(request.iban()));
-  add("q", request.query());  // the word index finds the candidates, and the prefix decides
+  add("q", JoinedName(request.query()));  // the word index finds the candidates, and the prefix decides
   add("names.prefix", request.query());
   return filters;
 }
 
 daybook::ListFilters ToReviewFilters(const api::v1::ListScreeningReviewsRequest& /*request*/) {
-  return {{"queues", Directory::kReviewQueue}};
+  return {{"queue", Directory::kReviewQueue}};
 }
 
 }  // namespace beneficiary

@@ -64,12 +64,11 @@ void FillResource(const BeneficiaryState& from, daybook::Revision revision, api:
     *screening.mutable_checked_at() = TimestampOf(from.screening().checked_at_us());
 }
 
-rows::v1::Detail DetailOf(const BeneficiaryState& state, daybook::Revision revision, bool needs_review) {
+rows::v1::Detail DetailOf(const BeneficiaryState& state, daybook::Revision revision) {
   rows::v1::Detail row;
   row.set_id(state.id());
   row.set_client_id(state.client_id());
   row.set_version(revision.value());
-  if (needs_review) row.add_queues(Directory::kReviewQueue);
   for (const daybook::Violation& violation : Validate(state, ToSwiftX)) {
     api::v1::Violation& warning = *row.mutable_validation()->add_warnings();
     warning.set_pointer(violation.pointer);
@@ -77,6 +76,13 @@ rows::v1::Detail DetailOf(const BeneficiaryState& state, daybook::Revision revis
     warning.set_detail(violation.detail);
   }
   FillResource(state, revision, *row.mutable_beneficiary());
+  return row;
+}
+
+rows::v1::Review ReviewOf(const rows::v1::Detail& detail) {
+  rows::v1::Review row;
+  CopyFields(detail, row);
+  row.set_queue(Directory::kReviewQueue);
   return row;
 }
 
@@ -95,6 +101,7 @@ rows::v1::Listed ListedOf(api::v1::Beneficiary resource) {
   }
   row.add_names(resource.name());
   row.mutable_names()->MergeFrom(resource.aliases());
+  for (const std::string& name : row.names()) row.add_joined_names(JoinedName(name));
   *row.mutable_beneficiary() = std::move(resource);
   return row;
 }
@@ -119,11 +126,11 @@ void Directory::On(const daybook::projection::Folded<BeneficiaryState>& folded, 
   if (!has_rows) return out.Delete(Key(id));
 
   // [rows]
-  rows::v1::Detail detail = DetailOf(state, folded.revision, now.needs_review());
+  rows::v1::Detail detail = DetailOf(state, folded.revision);
   out.Put(Key(id), detail);
+  if (now.needs_review()) out.Put(Key("", kReviewQueue, id), ReviewOf(detail));
   out.Put(Key(state.client_id(), id), ListedOf(std::move(*detail.mutable_beneficiary())));
   // [rows]
-  if (now.needs_review()) out.Put(Key("", kReviewQueue, id), rows::v1::Review());
 }
 
 void Directory::Trim(BeneficiaryState& state) {
@@ -131,6 +138,12 @@ void Directory::Trim(BeneficiaryState& state) {
   state.clear_changes_here();
   state.clear_write_notes();
   state.clear_screened_revision();
+}
+
+std::string JoinedName(std::string_view name) {
+  std::string joined = CleanIdentifier(name);
+  std::erase_if(joined, [](char c) { return c == ' ' || (c >= '\t' && c <= '\r'); });
+  return joined;
 }
 
 std::string ListedCountry(std::string_view typed) {

@@ -26,6 +26,9 @@ struct Directory {
   static void Trim(state::v1::BeneficiaryState& state);
 };
 
+// Returns a name, or the start of one, without white space. An index of each word would only slow down writes.
+std::string JoinedName(std::string_view name);
+
 // Returns a country code as rows and filters have it. People also write UK for GB, and EL for GR.
 std::string ListedCountry(std::string_view typed);
 

@@ -18,6 +18,10 @@ concept KeyPart = std::convertible_to<const T&, std::string_view> || (std::integ
 
 // Keys that start with a zero byte are the framework's own.
 inline void AppendKeyPart(std::string_view part, std::string& key) {
+  if (!part.contains('/') && !part.contains(kKeyEscape) && !part.starts_with('\0')) {
+    key += part;
+    return;
+  }
   for (const char byte : part) {
     if (byte == '/') {
       key.append(1, kKeyEscape).append("2F");

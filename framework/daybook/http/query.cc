@@ -18,6 +18,8 @@ namespace {
 enum class Plus { kLiteral, kSpace };
 
 absl::StatusOr<std::string> DecodeEscapes(std::string_view text, Plus plus) {
+  const bool is_literal = !text.contains('%') && (plus == Plus::kLiteral || !text.contains('+'));
+  if (is_literal && !text.contains('\0') && IsValidUtf8(text)) return std::string(text);
   const auto encoded = boost::urls::make_pct_string_view(text);
   if (!encoded) {
     return absl::InvalidArgumentError(absl::StrCat("\"", ToAbsl(ReplaceInvalidUtf8(text)),

@@ -1,13 +1,19 @@
-// A full queue, seen by REST's clients.
+// A full queue, seen by the clients of REST and gRPC.
 #include <gmock/gmock.h>
+#include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <memory>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
 #include "beneficiary/api/tests/api_fixture.h"
 #include "beneficiary/api/tests/overload_kit.h"
+#include "beneficiary/api/v1/commands.grpc.pb.h"
+#include "daybook/base/reason.h"
+#include "daybook/grpc/internal/status.h"
 
 namespace beneficiary {
 namespace {
@@ -54,6 +60,48 @@ TEST_F(OverloadTest, AFullQueueIs429WithRetryAfterAndWhatWasTakenIsDone) {
   }
   EXPECT_EQ(engine_->partition().stats().commands_committed, kMoreThanThereIsRoomFor);
   EXPECT_EQ(engine_->partition().stats().commands_duplicate, static_cast<std::uint64_t>(accepted));
+}
+
+struct OneCall {
+  ::grpc::ClientContext context;
+  api::v1::CreateBeneficiaryRequest request;
+  api::v1::WriteResponse response;
+  ::grpc::Status status;
+  absl::Notification done;
+};
+
+TEST_F(OverloadTest, AFullQueueIsResourceExhaustedWithARetryDelay) {
+  const auto stub = api::v1::BeneficiaryCommands::NewStub(Channel());
+  Standstill standstill(*engine_);
+  std::deque<OneCall> calls(kMoreThanThereIsRoomFor);
+  int number = 0;
+  for (OneCall& call : calls) {
+    call.context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(60));
+    call.request.set_client_id(kClientId);
+    call.request.mutable_beneficiary()->set_name("Acme");
+    call.request.mutable_beneficiary()->set_type(api::v1::ENTITY_TYPE_BUSINESS);
+    call.request.mutable_options()->set_request_id(absl::StrCat("k", ++number));
+    stub->async()->CreateBeneficiary(&call.context, &call.request, &call.response, [&call](::grpc::Status status) {
+      call.status = std::move(status);
+      call.done.Notify();
+    });
+  }
+  EXPECT_TRUE(standstill.AwaitRefused(kMoreThanThereIsRoomFor - kRoomMax));
+  standstill.LetGo();
+  int accepted = 0;
+  for (OneCall& call : calls) {
+    call.done.WaitForNotification();
+    if (call.status.ok()) {
+      ++accepted;
+      continue;
+    }
+    EXPECT_EQ(call.status.error_code(), ::grpc::StatusCode::RESOURCE_EXHAUSTED) << call.status.error_message();
+    const absl::Status status = daybook::rpc::FromGrpc(call.status);
+    EXPECT_EQ(daybook::ReasonOf(status), "QUEUE_FULL");
+    EXPECT_GT(daybook::RetryAfterOf(status).value_or(absl::ZeroDuration()), absl::ZeroDuration());
+  }
+  EXPECT_GT(accepted, 0);
+  EXPECT_LE(accepted, kRoomMax);
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 #include "daybook/api/internal/grpc_views.h"
 #include "daybook/api/internal/queries.h"
 #include "daybook/api/internal/reads.h"
+#include "daybook/api/internal/wire_fields.h"
 #include "daybook/api/internal/writes.h"
 #include "daybook/app/answers.h"
 #include "daybook/app/internal/conditions.h"
@@ -77,10 +78,6 @@ struct WriteMethod {
 
   bool IsEmpty() const { return response->GetDescriptor()->field_count() == 0; }
 };
-
-const Message& DefaultOf(const pb::Descriptor& type) {
-  return *pb::MessageFactory::generated_factory()->GetPrototype(&type);
-}
 
 // A response with an operation succeeds even if the resource cannot be shown.
 std::string OperationResponseOf(const Api& api, const WriteMethod& method, const Caller& caller, const RowKey& key,
@@ -162,7 +159,7 @@ Handle HandlerOf(const SharedApi& api, WriteMethod method) {
 }
 
 Handle OperationLookupOf(const SharedApi& api, const pb::MethodDescriptor& method) {
-  return [api, &request_type = DefaultOf(*method.input_type()), &operation_type = DefaultOf(*method.output_type())](
+  return [api, &request_type = PrototypeOf(*method.input_type()), &operation_type = PrototypeOf(*method.output_type())](
              const std::string& bytes, rpc::BytesCall call) {
     Admitted(*api, call, [&](const Caller& caller) {
       if (!api->write_refusal.ok()) return call.Refuse(api->write_refusal, api->error_domain);
@@ -183,8 +180,8 @@ Handle OperationLookupOf(const SharedApi& api, const pb::MethodDescriptor& metho
 // --- Reads -----------------------------------------------------------------------------------------------------------
 
 Handle HandlerOf(const SharedApi& api, const ViewRoute& route, const pb::MethodDescriptor& method) {
-  return [api, &route, &request_type = DefaultOf(*method.input_type()),
-          &response_type = DefaultOf(*method.output_type())](const std::string& bytes, rpc::BytesCall call) {
+  return [api, &route, &request_type = PrototypeOf(*method.input_type()),
+          &response_type = PrototypeOf(*method.output_type())](const std::string& bytes, rpc::BytesCall call) {
     Admitted(*api, call, [&](const Caller& caller) {
       const std::unique_ptr<Message> request(request_type.New());
       if (!request->ParseFromString(bytes)) return call.Refuse(NotOfType(*request->GetDescriptor()), api->error_domain);
@@ -228,7 +225,7 @@ Handle FindRoute(const SharedApi& api, const pb::MethodDescriptor& method) {
   const pb::Descriptor& gives = *method.output_type();
   for (const CommandRoute& route : api->commands) {
     if (route.part->RequestType().GetDescriptor() != &takes || !HasAll(takes, route.path.variables())) continue;
-    WriteMethod write = {&route, std::string(method.name()), &DefaultOf(gives), OperationFields::Of(gives, route)};
+    WriteMethod write = {&route, std::string(method.name()), &PrototypeOf(gives), OperationFields::Of(gives, route)};
     if (write.operation || gives.full_name() == "google.protobuf.Empty" ||
         (route.shows != nullptr && &route.shows->shown.type() == &gives)) {
       return HandlerOf(api, std::move(write));

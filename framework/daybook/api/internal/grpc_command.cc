@@ -12,6 +12,7 @@
 #include "daybook/app/internal/json/api_fields.h"
 #include "daybook/app/internal/write_head.h"
 #include "daybook/app/message_json.h"
+#include "daybook/base/internal/violations.h"
 #include "daybook/base/reason.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
@@ -34,17 +35,30 @@ bool IsValidTime(const pb::Timestamp& time) {
          time.nanos() >= 0 && time.nanos() <= 999'999'999;
 }
 
-// Reports the request's fields whose Timestamp is not a time, as reading a REST body does.
-void AddInvalidTimes(const Message& request, std::vector<Violation>& malformed) {
-  const pb::Descriptor& type = *request.GetDescriptor();
+// Reports and clears each Timestamp that is not a time, so that no conversion sees one. REST cannot send such a value.
+// Pointers start at the `body`, as they do in REST.
+void TakeInvalidTimes(Message& message, const pb::FieldDescriptor* body, const std::string& pointer,
+                      std::vector<Violation>& malformed) {
+  if (message.GetDescriptor() == pb::Timestamp::descriptor()) {
+    if (IsValidTime(static_cast<const pb::Timestamp&>(message))) return;
+    daybook::internal::AddViolation(malformed, pointer, "NOT_A_TIME", "Expected a time of the years 1 to 9999.");
+    return message.Clear();
+  }
+  const pb::Descriptor& type = *message.GetDescriptor();
+  const pb::Reflection& fields = *message.GetReflection();
   for (int i = 0; i < type.field_count(); ++i) {
     const pb::FieldDescriptor* const field = type.field(i);
-    if (field->is_repeated() || field->message_type() != pb::Timestamp::descriptor()) continue;
-    const auto& time = static_cast<const pb::Timestamp&>(request.GetReflection()->GetMessage(request, field));
-    if (IsValidTime(time)) continue;
-    std::string pointer = absl::StrCat("/", field->name());
-    if (std::ranges::contains(malformed, pointer, &Violation::pointer)) continue;
-    malformed.push_back({std::move(pointer), "NOT_A_TIME", "Expected a time of the years 1 to 9999."});
+    if (field->message_type() == nullptr || ApiOf(*field).output_only() || ApiOf(*field).grpc_only()) continue;
+    const auto place = [&] { return field == body ? pointer : absl::StrCat(pointer, "/", field->name()); };
+    if (!field->is_repeated()) {
+      if (!fields.HasField(message, field)) continue;
+      TakeInvalidTimes(*fields.MutableMessage(&message, field), nullptr, place(), malformed);
+      continue;
+    }
+    for (int at = 0; at < fields.FieldSize(message, field); ++at) {
+      Message& element = *fields.MutableRepeatedMessage(&message, field, at);
+      TakeInvalidTimes(element, nullptr, field->is_map() ? place() : absl::StrCat(place(), "/", at), malformed);
+    }
   }
 }
 
@@ -112,9 +126,9 @@ absl::StatusOr<WriteOrReject> ReadCommand(const CommandRoute& route, const Calle
   std::vector<Violation> malformed;
   CompleteRequestMask(*route.part, *request, malformed);
   if (!malformed.empty()) return MalformedRequest(std::move(malformed));
+  TakeInvalidTimes(*request, BodyFieldOf(*route.part), "", malformed);
   CommandOr<std::unique_ptr<Message>> command = CommandOfRequest(route, *request);
-  if (!command) malformed.push_back(command.error());
-  AddInvalidTimes(*request, malformed);
+  if (!command) malformed.insert(malformed.begin(), command.error());
   if (!malformed.empty()) return MalformedRequest(std::move(malformed));
   write.command = *std::move(command);
   DAYBOOK_ASSIGN_OR_RETURN(write.head, head);

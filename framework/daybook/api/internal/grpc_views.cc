@@ -14,6 +14,7 @@
 #include "daybook/api/internal/lists/list_pages.h"
 #include "daybook/api/internal/totals/totals_pages.h"
 #include "daybook/api/internal/view_calls.h"
+#include "daybook/api/internal/wire_fields.h"
 #include "daybook/app/message_json.h"
 #include "daybook/base/clock.h"
 #include "daybook/base/status.h"

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/grpc_command.h"
 #include "daybook/api/internal/stored_rows.h"
+#include "daybook/api/internal/wire_fields.h"
 #include "daybook/app/internal/json/api_fields.h"
 #include "daybook/app/internal/json/wire_json.h"
 #include "daybook/app/message_json.h"
@@ -21,26 +22,8 @@
 namespace daybook::app::internal {
 namespace {
 
-enum WireType : std::uint8_t { kWireVarint = 0, kWireFixed64 = 1, kWireBytes = 2, kWireFixed32 = 5 };
-
-const Message& PrototypeOf(const google::protobuf::Descriptor& type) {
-  return *google::protobuf::MessageFactory::generated_factory()->GetPrototype(&type);
-}
-
 bool ParseBytes(std::string_view bytes, Message& message) {
   return message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
-}
-
-// Removes one field from `wire`. `value` is set only for a length-delimited one.
-bool ConsumeWireField(std::string_view& wire, std::uint64_t& tag, std::string_view& value) {
-  if (!ConsumeVarint(wire, tag)) return false;
-  const std::uint64_t type = tag & 7U;
-  if (type == kWireBytes) return ConsumeLengthPrefixed(wire, value);
-  if (std::uint64_t number = 0; type == kWireVarint) return ConsumeVarint(wire, number);
-  const std::size_t size = type == kWireFixed64 ? 8 : 4;
-  if ((type != kWireFixed64 && type != kWireFixed32) || wire.size() < size) return false;
-  wire.remove_prefix(size);
-  return true;
 }
 
 const Message* ElementOf(const Message& parent, const FieldDescriptor& field, const std::string& id) {
@@ -54,10 +37,8 @@ const Message* ElementOf(const Message& parent, const FieldDescriptor& field, co
 
 }  // namespace
 
-std::string WireTagOf(const FieldDescriptor& field) {
-  std::string tag;
-  AppendVarint(tag, static_cast<std::uint64_t>(field.number()) << 3U | kWireBytes);
-  return tag;
+const Message& PrototypeOf(const google::protobuf::Descriptor& type) {
+  return *google::protobuf::MessageFactory::generated_factory()->GetPrototype(&type);
 }
 
 ShownPart::ShownPart(const ViewPart& view)
@@ -103,6 +84,7 @@ absl::StatusOr<std::string_view> ShownPart::Split(std::string_view stored, Messa
     if (!ConsumeWireField(wire, tag, value) || (tag == shown_tag && part)) return UnreadableRow(view_->model, row);
     if (tag == shown_tag) {
       part = value;
+      if (view_->kind == ViewPart::Kind::kOne) continue;  // only a list's filter can ask whether it is set
       AppendVarint(rest, tag);
       rest.push_back('\0');
     } else {

@@ -28,8 +28,8 @@ class ShownPart {
   // Returns the type of a view's response, or of a list's items.
   const google::protobuf::Descriptor& type() const { return *prototype_->GetDescriptor(); }
 
-  // Replaces the content of `row`, which may then have an empty message instead of the outermost shown field. Returns
-  // the bytes of that field, or of the whole row, inside `stored`. Fails with UnreadableRow.
+  // Replaces the content of `row`, whose outermost shown field may then be empty or absent. Returns the bytes of that
+  // field, or of the whole row, inside `stored`. Fails with UnreadableRow.
   absl::StatusOr<std::string_view> Split(std::string_view stored, Message& row) const;
 
   // Takes those bytes, and returns the bytes of the innermost field or of its element. kNotFound: no such element.
@@ -58,8 +58,8 @@ class ShownPart {
   const google::protobuf::FieldDescriptor* etag_field_;
 };
 
-// Returns the tag of a length-delimited field in wire format.
-std::string WireTagOf(const google::protobuf::FieldDescriptor& field);
+// Precondition: the type is generated.
+const Message& PrototypeOf(const google::protobuf::Descriptor& type);
 
 }  // namespace daybook::app::internal
 

@@ -1,5 +1,6 @@
 // An API with messages of its own: conversions, JSON from stored bytes, and mistakes in declarations. Beneficiary's
 // tests call such an API through every route.
+#include <google/protobuf/empty.pb.h>
 #include <google/protobuf/text_format.h>
 #include <google/protobuf/util/field_mask_util.h>
 
@@ -14,6 +15,7 @@
 #include "daybook/app/internal/json/wire_json.h"
 #include "daybook/app/message_json.h"
 #include "daybook/app/tests/courses.h"
+#include "daybook/base/reason.h"
 #include "daybook/codec/copy_fields.h"
 #include "requests_test/v1/notes.pb.h"
 
@@ -124,10 +126,17 @@ App NotebookApp() {
   return app;
 }
 
+// The gRPC method needs this route.
+App WithWriteRoute(App app) {
+  app.Command<Notebook, notes::EditNote>(Method::kPut, "/notes/{id}/text")
+      .From<notes::WriteNoteRequest>({.body = "note"});
+  return app;
+}
+
 using OwnRequestsTest = OwnedTest;
 
 TEST_F(OwnRequestsTest, ARestrictedCallerCannotClearTheOwner) {
-  Start(NotebookApp().Command<Notebook, notes::EditNote>(Method::kPut, "/notes/{id}"));
+  Start(WithWriteRoute(NotebookApp()).Command<Notebook, notes::EditNote>(Method::kPut, "/notes/{id}"));
   const auto patch = [&](const std::string& tenant, const std::string& body) {
     return Send("PATCH", "/notes/1", As(tenant, "", {{"if-match", "*"}}), body).status;
   };
@@ -136,6 +145,18 @@ TEST_F(OwnRequestsTest, ARestrictedCallerCannotClearTheOwner) {
   EXPECT_EQ(patch("acme", R"({"update_mask":"*"})"), 403);
   EXPECT_EQ(patch("globex", R"({"tenant":"globex"})"), 403);
   EXPECT_EQ(patch("acme", R"({"text":"still mine"})"), 202);
+}
+
+TEST_F(OwnRequestsTest, ANestedTimeMustBeValidOverGrpc) {
+  Start(WithWriteRoute(NotebookApp()));
+  const auto write = [&](const std::string& time) {
+    google::protobuf::Empty response;
+    const auto request = NoteMessage<notes::WriteNoteRequest>("id: '1' note {due_at {" + time + "}}");
+    return ReasonOf(Call("/requests_test.v1.Notes/Write", request, response, As("*")));
+  };
+  EXPECT_EQ(write("seconds: 9223372036854775807"), "MALFORMED_REQUEST");
+  EXPECT_EQ(write("nanos: -1"), "MALFORMED_REQUEST");
+  EXPECT_EQ(write("seconds: 1"), "");
 }
 
 notes::StoredNote ToOtherType(const notes::WriteNoteRequest& /*request*/) { return {}; }

@@ -70,6 +70,7 @@ struct IndexChanges {
   // A null row is absent.
   void Change(std::string_view key, const std::string* before, const std::string* after) {
     const bool is_same = before != nullptr && after != nullptr && index.have_same_entries(*before, *after);
+    if (is_same && !index.has_covering_entries && subjects == nullptr) return;
     const IndexEntries old_entries = EntriesOf(key, before);
     const IndexEntries new_entries = is_same ? IndexEntries() : EntriesOf(key, after);
     StageEntries(table, key, before == nullptr ? IndexedRow() : IndexedRow(old_entries, *before),

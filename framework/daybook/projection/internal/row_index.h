@@ -46,6 +46,8 @@ struct RowIndex {
   std::function<bool(std::string_view row, std::string_view other)> have_same_entries;
   // Returns what a row adds to totals. It depends only on its argument, and is empty if there are no totals.
   std::function<std::vector<TotalShare>(std::string_view row)> shares_of = {};
+  // Whether any entry can be covering. If none can, a row with the same entries changes nothing in the index.
+  bool has_covering_entries = true;
 };
 
 struct WordPrefix {

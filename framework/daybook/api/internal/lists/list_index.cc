@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "daybook/api/internal/lists/text_folding.h"
 #include "daybook/api/internal/totals/totals_fields.h"
+#include "daybook/api/internal/wire_fields.h"
 #include "daybook/base/status.h"
 #include "daybook/base/strings.h"
 #include "daybook/codec/internal/row_writer.h"
@@ -159,7 +160,7 @@ class ModelIndex {
   std::vector<IndexEntry> EntriesOf(std::string_view key, std::string_view bytes) const {
     UnknownFieldSet wire;
     std::vector<IndexEntry> entries;
-    if (!wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+    if (!wire.ParseFromString(DeclaredPartOf(bytes))) {
       entries.push_back({kUnreadableTerm});
       for (const auto& [name, list] : typed_lists_) {
         if (IsSortedOrSearched(list)) entries.push_back({name});
@@ -191,7 +192,7 @@ class ModelIndex {
 
   std::vector<TotalShare> SharesOf(std::string_view bytes) const {
     UnknownFieldSet wire;
-    const bool is_message = wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+    const bool is_message = wire.ParseFromString(DeclaredPartOf(bytes));
     std::vector<TotalShare> shares;
     for (const auto& [name, totals] : totals_) {
       if (!codec::internal::RowBytesAs(*totals.type, bytes)) continue;
@@ -202,8 +203,11 @@ class ModelIndex {
   }
 
   bool HaveSameEntries(std::string_view bytes, std::string_view other) const {
-    const std::optional<std::string> declared = DeclaredValuesOf(bytes);
-    return declared && declared == DeclaredValuesOf(other);
+    return DeclaredPartOf(bytes) == DeclaredPartOf(other);
+  }
+
+  bool HasCoveringEntries() const {
+    return std::ranges::any_of(typed_lists_, [](const auto& named) { return !named.second.orders.empty(); });
   }
 
  private:
@@ -215,19 +219,16 @@ class ModelIndex {
     }
   }
 
-  // Returns all of a row that its entries depend on; nullopt if it cannot be parsed.
-  std::optional<std::string> DeclaredValuesOf(std::string_view bytes) const {
-    UnknownFieldSet wire;
-    if (!wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
-    std::string values(codec::internal::TypeMarkIn(bytes));
-    for (int i = 0; i < wire.field_count(); ++i) {
-      const UnknownField& field = wire.field(i);
-      if (!declared_.contains(field.number())) continue;
-      AppendVarint(values, static_cast<std::uint64_t>(field.number()));
-      values.push_back(static_cast<char>(field.type()));
-      AppendLengthPrefixed(values, WireValueOf(field));
+  // Returns all of a row that its entries depend on: its type and its declared fields, or else the whole row.
+  std::string DeclaredPartOf(std::string_view bytes) const {
+    std::string part(codec::internal::TypeMarkIn(bytes));
+    for (std::string_view wire = bytes.substr(part.size()); !wire.empty();) {
+      const char* const begin = wire.data();
+      std::uint64_t tag = 0;
+      if (std::string_view value; !ConsumeWireField(wire, tag, value)) return std::string(bytes);
+      if (declared_.contains(static_cast<int>(tag >> 3U))) part.append(begin, wire.data());
     }
-    return values;
+    return part;
   }
 
   std::set<int> declared_;                                             // the numbers of all fields that have entries
@@ -267,6 +268,7 @@ absl::Status AddIndexes(const ServiceParts& parts, projection::ProjectionRunner&
     const ModelIndex& index = by_model[parts.FirstVersionOf(model)];
     projection::internal::RowIndex stored = {index.Definition(), std::bind_front(&ModelIndex::EntriesOf, index),
                                              std::bind_front(&ModelIndex::HaveSameEntries, index)};
+    stored.has_covering_entries = index.HasCoveringEntries();
     if (index.has_totals()) stored.shares_of = std::bind_front(&ModelIndex::SharesOf, index);
     if (!stored.definition.empty()) projection::internal::RunnerAccess::Index(runner, model, stored);
   }

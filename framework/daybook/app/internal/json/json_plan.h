@@ -30,6 +30,8 @@ struct JsonFieldPlan {
   explicit JsonFieldPlan(const google::protobuf::FieldDescriptor& field)
       : descriptor(&field),
         cpp_type(field.cpp_type()),
+        type(field.type()),
+        number(field.number()),
         is_bytes(field.type() == google::protobuf::FieldDescriptor::TYPE_BYTES),
         is_repeated(field.is_repeated()),
         has_presence(field.has_presence()),
@@ -38,6 +40,8 @@ struct JsonFieldPlan {
 
   const google::protobuf::FieldDescriptor* descriptor;
   google::protobuf::FieldDescriptor::CppType cpp_type;
+  google::protobuf::FieldDescriptor::Type type;
+  int number;
   bool is_bytes;
   bool is_repeated;
   bool has_presence;
@@ -47,6 +51,7 @@ struct JsonFieldPlan {
   // Only the fields of a JsonPlan have these.
   bool is_omitted_if_empty = false;
   std::string label;                       // what precedes the value in an object, such as ,"name":
+  std::string null_member;                 // the label and null; "" unless an absent field is null
   std::vector<std::string> value_names;    // of an enum, quoted, by the values' indexes
   const JsonPlan* message_plan = nullptr;  // only for a message field in a shared plan
 };
@@ -72,6 +77,7 @@ struct JsonPlan {
     JsonFieldPlan& plan = fields.emplace_back(field);
     plan.is_omitted_if_empty = ApiOf(field).omit_empty();
     plan.label = absl::StrCat(",\"", RestNameOf(field), "\":");
+    if (plan.has_presence || plan.is_null_if_empty) plan.null_member = plan.label + "null";
     for (int i = 0; field.enum_type() != nullptr && i < field.enum_type()->value_count(); ++i) {
       plan.value_names.push_back(absl::StrCat("\"", JsonNameOf(field, *field.enum_type()->value(i)), "\""));
     }

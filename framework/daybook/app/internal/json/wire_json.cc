@@ -19,14 +19,18 @@ class WirePrinter {
   bool PrintMessage(std::string_view wire, const JsonPlan& plan, int depth) {
     if (plan.is_well_known || depth > kDepthMax) return false;
     out_.Put('{');
-    std::size_t comma = 1;  // the first label is printed without it
+    std::size_t comma = 1;  // the first member is printed without it
     std::uint64_t tag = TakeTag(wire);
     for (const JsonFieldPlan& field : plan.fields) {
       const std::uint64_t own_tag = TagOf(field);
-      if (tag != own_tag && field.is_omitted_if_empty) continue;
-      out_.Put(std::string_view(field.label).substr(std::exchange(comma, 0)));
-      if (tag != own_tag) {
-        if (!PrintDefault(field)) return false;
+      const bool is_absent = tag != own_tag;
+      if (is_absent && field.is_omitted_if_empty) continue;
+      const bool is_null = is_absent && !field.null_member.empty();
+      std::string_view start = is_null ? field.null_member : field.label;
+      start.remove_prefix(std::exchange(comma, 0));
+      out_.Put(start);
+      if (is_absent) {
+        if (!is_null && !PrintDefault(field)) return false;
         continue;
       }
       if (field.is_repeated) out_.Put('[');
@@ -71,13 +75,11 @@ class WirePrinter {
   }
 
   static std::uint64_t TagOf(const JsonFieldPlan& field) {
-    return static_cast<std::uint64_t>(field.descriptor->number()) << 3U | (HasLength(field) ? kLengthDelimited : 0);
+    return static_cast<std::uint64_t>(field.number) << 3U | (HasLength(field) ? kLengthDelimited : 0);
   }
 
   bool PrintDefault(const JsonFieldPlan& field) {
-    if (field.has_presence || field.is_null_if_empty) {
-      out_.Put("null");
-    } else if (field.is_repeated) {
+    if (field.is_repeated) {
       out_.Put(field.descriptor->is_map() ? "{}" : "[]");
     } else if (field.cpp_type == Field::CPPTYPE_STRING) {
       out_.Put(R"("")");
@@ -93,18 +95,18 @@ class WirePrinter {
     if (number == 0 && !field.has_presence && !field.is_repeated) return false;  // protobuf would have omitted it
     if (!HasLength(field)) return PrintNumber(number, field);
     if (number > wire.size() || field.is_bytes) return false;
-    const std::string_view bytes = wire.substr(0, number);
+    const std::string_view bytes(wire.data(), number);
     wire.remove_prefix(number);
     if (field.cpp_type == Field::CPPTYPE_STRING) {
       out_.PutString(bytes);
       return true;
     }
     if (field.message_plan->is_timestamp) return PrintTime(bytes, field);
-    return !field.descriptor->is_map() && PrintMessage(bytes, *field.message_plan, depth + 1);
+    return !(field.is_repeated && field.descriptor->is_map()) && PrintMessage(bytes, *field.message_plan, depth + 1);
   }
 
   bool PrintNumber(std::uint64_t number, const JsonFieldPlan& field) {
-    switch (field.descriptor->type()) {
+    switch (field.type) {
       case Field::TYPE_BOOL:
         out_.Put(number != 0 ? "true" : "false");
         return true;

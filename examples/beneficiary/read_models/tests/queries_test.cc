@@ -273,6 +273,8 @@ TEST_F(QueriesTest, QIgnoresAccentsWidthAndTheKindOfApostrophe) {
   for (const char* const q : {"l'oreal", "\uFF2C'\uFF2F", "L\u2019\u00D6r"}) {
     EXPECT_EQ(List("C1", {{"q", q}}), Ids{IdOf(1)}) << q;
   }
+  log_.Append(IdOf(2), {Legacy(2, "C1", "\u2019t Hooft")});
+  EXPECT_EQ(List("C1", {{"q", "'"}}), Ids{IdOf(2)}) << "a search without a word";
 }
 
 TEST_F(QueriesTest, EveryPrefixOfAnUnusualNameFindsIt) {

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <memory>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -80,8 +79,7 @@ absl::Status SetSortOrder(const std::string& name, const std::string& text, List
 }
 
 absl::Status SetSearch(const std::string& name, const std::string& text, ListCriteria& criteria) {
-  std::string folded = FoldText(text);
-  absl::StripAsciiWhitespace(&folded);
+  std::string folded = FoldPhrase(text);
   if (folded.empty()) return absl::OkStatus();
   if (criteria.list->searched.empty()) return BadParameter(name, "this list has no search fields. Omit the parameter.");
   criteria.words = SearchWordsOf(text);
@@ -93,7 +91,7 @@ absl::Status SetSearch(const std::string& name, const std::string& text, ListCri
 }
 
 bool ContainsSymbols(const Message& row, const ListCriteria& criteria) {
-  const auto contains = [&](const std::string& text) { return absl::StrContains(FoldText(text), criteria.symbols); };
+  const auto contains = [&](const std::string& text) { return absl::StrContains(FoldPhrase(text), criteria.symbols); };
   return std::ranges::any_of(criteria.list->searched, [&](const FieldDescriptor* field) {
     return std::ranges::any_of(ExactValuesOf(row, *field), contains);
   });

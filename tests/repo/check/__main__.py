@@ -2,15 +2,16 @@
 
 stages:
   lint         format, layers, ruff and mypy; clang-tidy on changed targets
+  compile      the store and changed targets, against Debian 13's RocksDB and the current libraries
   tests        ./dev test, then the rest of the first tier
   promise      the promise tests of the second tier
   kafka        one scenario with every role, in a cluster on a real broker
   random       the saved plans of the random test
-  compile      the store and changed targets, against Debian 13's RocksDB and the current libraries
   affected     the tests of the second tier that cover changed modules, least recently passed first
   sanitizers   TSan and ASan on the unit tests of up to three changed modules
   rotation     everything else, least recently passed first; only with --ci, --complete or --stage
 
+clang-tidy and the compile stage run in the background, on the processor time that the tests leave.
 The tests use the build of ./dev run and ./dev test.
 Work that needs a missing tool is named as not run; with --ci or --complete, that is a failure.
 """
@@ -30,11 +31,11 @@ from tests.repo.check.tasks import Plan, Scope, Task, dev_test
 
 STAGES = [
     Stage("lint", required.lint, is_required=True),
+    Stage("compile", required.compile_check, is_required=True),
     Stage("tests", required.first_tier, is_required=True),
     Stage("promise", required.promise, is_required=True),
     Stage("kafka", required.kafka, is_required=True),
     Stage("random", required.random_plans, is_required=True),
-    Stage("compile", required.compile_check, is_required=True),
     Stage("affected", affected.changed_modules, is_required=False),
     Stage("sanitizers", sanitizers.changed_modules, is_required=False),
     Stage("rotation", rotation.rotation, is_required=False),
@@ -113,11 +114,7 @@ def check(given: argparse.Namespace) -> int:
         print_plan(stages, runner.scope_for(changed, math.inf))
         return 0
     run = Runner(changed, limits, needs_every_tool=given.ci or given.complete)
-    try:
-        for stage in stages:
-            run.run_stage(stage)
-    except KeyboardInterrupt:
-        run.fail("The check", "It was interrupted. Run it again; the work that has passed is recorded.")
+    run.run_stages(stages)
     return run.report()
 
 

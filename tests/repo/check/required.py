@@ -42,7 +42,8 @@ def lint(scope: Scope) -> Plan:
     scope.configure("release")
     names, deferred = select(scope, tidy.candidates(), TIDY_TARGETS_MAX)
     if names:
-        yield Task("clang-tidy", [Step(python("-m", tidy.__name__, *names))], missing=missing_tidy())
+        yield Task("clang-tidy", [Step(python("-m", tidy.__name__, *names))], missing=missing_tidy(),
+                   is_background=True)
     yield Deferred("clang-tidy", deferred)
 
 
@@ -75,5 +76,5 @@ def compile_check(scope: Scope) -> Plan:
         store = [target.name for target in affected if libraries.is_store(target)]
         others = [libraries.describe(versions, target) for target in affected if target.name not in store]
         names, deferred = select(scope, others, COMPILED_TARGETS_MAX[versions])
-        yield Task(title, [compile_step(versions, *store, *names)], missing=missing_micromamba())
+        yield Task(title, [compile_step(versions, *store, *names)], missing=missing_micromamba(), is_background=True)
         yield Deferred(title, deferred)

@@ -1,6 +1,6 @@
 """Executes stages within the time limits, and reports what happened to every task."""
 
-import contextlib
+import concurrent.futures
 import dataclasses
 import json
 import math
@@ -8,23 +8,22 @@ import os
 import pathlib
 import re
 import shutil
-import signal
 import subprocess
 import textwrap
 import time
 from collections.abc import Callable
 
-from stack.base import BUILDS, Problem, wait_until
+from stack.base import BUILDS, Problem
 from tests import ROOT
 from tests.repo.check import ledger
 from tests.repo.check.changes import Changes
+from tests.repo.check.processes import OutOfTime, execute
 from tests.repo.check.tasks import Deferred, Plan, Scope, Step, Task
 from tests.repo.house import totals
 from tests.repo.house.run_tests import STOP_SECONDS
 
 RESULTS = BUILDS / "check"
 RESULT_FILES = ("verdicts.json", "test-results.xml", "failures")
-SECONDS_TO_EXIT = 10
 
 
 @dataclasses.dataclass(frozen=True)
@@ -48,47 +47,12 @@ class Limits:
         return min(self.cut_off, time.time() + self.stage_seconds.get(stage.name, math.inf))
 
 
-class OutOfTime(Exception):
-    pass
-
-
-def end_group(process: subprocess.Popen[bytes]) -> None:
-    """Ninja and the test scripts stop their own children on SIGTERM, so they get time for that."""
-    def is_gone() -> bool:
-        process.poll()
-        try:
-            os.killpg(process.pid, 0)
-        except ProcessLookupError:
-            return True
-        return False
-
-    with contextlib.suppress(ProcessLookupError):
-        os.killpg(process.pid, signal.SIGTERM)
-        if not wait_until(is_gone, SECONDS_TO_EXIT):
-            os.killpg(process.pid, signal.SIGKILL)
-    process.wait()
-
-
-def execute(argv: list[str], deadline: float, **environment: str) -> int:
-    if time.time() >= deadline:
-        raise OutOfTime
-    process = subprocess.Popen(argv, cwd=ROOT, env=os.environ | environment, stdin=subprocess.DEVNULL,
-                               start_new_session=True)
-    try:
-        return process.wait(None if deadline == math.inf else deadline - time.time())
-    except subprocess.TimeoutExpired:
-        raise OutOfTime from None
-    finally:
-        if process.returncode is None:
-            end_group(process)
-
-
 def scope_for(changes: Changes | None, deadline: float) -> Scope:
     configured = set()
 
     def configure(preset: str) -> pathlib.Path:
         step = Step(["./dev", "build", f"--{preset}", "build.ninja"])
-        if preset not in configured and execute(step.argv, deadline) != 0:
+        if preset not in configured and execute(step.argv, lambda: deadline) != 0:
             raise Problem(f"The preset {preset} could not be configured.", f"See above; then run: {step}")
         configured.add(preset)
         return BUILDS / preset
@@ -119,6 +83,9 @@ class Runner:
         self.limits = limits
         self.cut_off = limits.cut_off  # of the current stage
         self.needs_every_tool = needs_every_tool
+        self.background = concurrent.futures.ThreadPoolExecutor(1)  # its tasks share a build folder
+        self.background_tasks: list[concurrent.futures.Future[None]] = []
+        self.is_interrupted = False
         self.durations: list[str] = []
         self.omissions: list[str] = []
         self.not_started: list[str] = []
@@ -126,6 +93,23 @@ class Runner:
         self.folders: list[str] = []  # with test results
         self.checks: dict[str, str] = {}  # the outcomes that no test result shows
         shutil.rmtree(RESULTS, ignore_errors=True)
+
+    def run_stages(self, stages: list[Stage]) -> None:
+        try:
+            for stage in stages:
+                if not stage.is_required:
+                    self.wait_for_background()
+                self.run_stage(stage)
+            self.wait_for_background()
+        except KeyboardInterrupt:
+            self.fail("The check", "It was interrupted. Run it again; the work that has passed is recorded.")
+        finally:
+            self.is_interrupted = True
+            self.background.shutdown(cancel_futures=True)
+
+    def wait_for_background(self) -> None:
+        while self.background_tasks:
+            self.background_tasks.pop(0).result()
 
     def run_stage(self, stage: Stage) -> None:
         self.cut_off = self.limits.cut_off_for(stage)
@@ -151,20 +135,28 @@ class Runner:
             self.omissions.append(f"{task.name}: not run, because {task.missing}.")
         elif not stage.is_required and time.time() >= self.cut_off:
             self.not_started.append(task.name)
+        elif task.is_background:
+            self.background_tasks.append(self.background.submit(self.run_timed, stage, task))
         else:
-            started, (hits, misses) = time.time(), cache_counts()
-            print(f"\n=== minute {(started - self.limits.started) / 60:.0f}, {stage.name}: {task.name}", flush=True)
-            outcome = self.run_steps(stage, task)
-            line = f"{task.name}: {outcome} after {time.time() - started:.0f} s"
-            if (after := cache_counts()) != (hits, misses):
-                line += f"; compiled {after[1] - misses}, found in the compiler cache {after[0] - hits}"
-            print(f"=== {line}", flush=True)
-            self.durations.append(line)
+            self.run_timed(stage, task)
+
+    def run_timed(self, stage: Stage, task: Task) -> None:
+        started, (hits, misses) = time.time(), cache_counts()
+        place = ", in the background" if task.is_background else ""
+        print(f"\n=== minute {(started - self.limits.started) / 60:.0f}, {stage.name}: {task.name}{place}", flush=True)
+        outcome = self.run_steps(stage, task)
+        line = f"{task.name}: {outcome} after {time.time() - started:.0f} s{place}"
+        if not task.is_background and (after := cache_counts()) != (hits, misses):
+            line += f"; compiled {after[1] - misses}, found in the compiler cache {after[0] - hits}"
+        print(f"=== {line}", flush=True)
+        self.durations.append(line)
 
     def run_steps(self, stage: Stage, task: Task) -> str:
         try:
             code = next(filter(None, (self.run_step(stage, task, step) for step in task.steps)), 0)
         except OutOfTime:
+            if self.is_interrupted:
+                return "interrupted"
             self.out_of_time(stage, task.name, str(task))
             if task.digest:
                 ledger.record_cut_off(task.name)
@@ -185,7 +177,8 @@ class Runner:
         if step.results:
             (step.results / RESULT_FILES[0]).unlink(missing_ok=True)  # of an earlier run
         try:
-            code = execute(step.argv, deadline, DAYBOOK_TEST_UNTIL="" if until == math.inf else str(until))
+            code = execute(step.argv, lambda: 0 if self.is_interrupted else deadline, task.is_background,
+                           DAYBOOK_TEST_UNTIL="" if until == math.inf else str(until))
         finally:
             if step.results:
                 self.keep_results(task.name, step.results)

@@ -26,6 +26,7 @@ class Task:
     steps: list[Step]
     digest: str = ""  # of what it checks; with one, the ledger records the task
     missing: str = ""  # why it cannot run on this machine, and what to do about it
+    is_background: bool = False  # it runs beside the later required tasks, at the lowest priority
 
     def __str__(self) -> str:
         return " && ".join(map(str, self.steps))

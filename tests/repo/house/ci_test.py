@@ -108,6 +108,39 @@ class StagesTest(SampleProjectTest):
             self.assertEqual(process.communicate(timeout=60)[0].splitlines()[-1], "0 passed, 1 failed")
         self.assertIsNone(started_at(int(sleeper.read_text())))
 
+    def slow_tidy(self, script):
+        """Makes clang-tidy execute this script, and returns the file in which it may note a process id."""
+        self.write("build/bin/clang-tidy-22", f"#!/bin/bash\ncd {self.root}\n{script}\n")
+        return self.write("build/tidy", "")
+
+    def test_clang_tidy_runs_beside_the_tests_at_the_lowest_priority_and_its_failure_counts(self):
+        tidy = self.slow_tidy('echo $$ > build/tidy\nuntil [[ $(<build/calls) == *random* ]]; do sleep 0.1; done\n'
+                              '"$PYTHON" -c "import os; print(\'priority\', os.nice(0))"; exit 1')
+        code, output = self.ci()
+        self.assertEqual((code, self.calls()), (1, REQUIRED), output)
+        self.assertIn("priority 19\n", output)
+        self.assertIn("affected: skipped, because an earlier stage failed", output)
+        self.assertEqual(output.splitlines()[-2:], ["failed tests: clang-tidy", "10 passed, 1 failed"])
+        self.assertIsNone(started_at(int(tidy.read_text())))
+
+    def test_a_background_task_fails_at_the_limit(self):
+        self.slow_tidy("sleep 600")
+        for minute in (0.05, 0.2, 1):  # on a busy machine, the time may be over before the task starts
+            code, output = self.check("--ci", "--stage=lint", f"--limit={minute}")
+            if "clang-tidy: cut off" in output:
+                break
+        self.assertEqual(code, 1, output)
+        self.assertIn("clang-tidy failed. It is required, but did not finish", output)
+
+    def test_an_interrupted_check_ends_its_background_tasks(self):
+        tidy = self.slow_tidy("echo $$ > build/tidy; sleep 600")
+        with self.start("./dev", "check", "--ci", "--stage=lint", "--stage=compile") as process:
+            self.assertTrue(wait_until(tidy.read_text, 60))
+            process.terminate()
+            output = process.communicate(timeout=60)[0]
+        self.assertEqual(output.splitlines()[-2:], ["failed tests: The check", "3 passed, 1 failed"])
+        self.assertIsNone(started_at(int(tidy.read_text())))
+
     def test_a_missing_tool_fails_ci_but_is_only_named_for_a_developer(self):
         (self.root / "build/bin/micromamba").unlink()
         code, output = self.ci("--stage=compile")

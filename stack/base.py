@@ -41,9 +41,9 @@ def locked(name):
 
 @contextlib.contextmanager
 def scratch_folder(prefix):
-    """A temporary folder in build/ that PostgreSQL can enter, even if it runs as another user."""
+    """A temporary folder in TMPDIR, or else in build/. PostgreSQL can enter it, even if it runs as another user."""
     (ROOT / "build").mkdir(exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix=prefix, dir=ROOT / "build") as folder:
+    with tempfile.TemporaryDirectory(prefix=prefix, dir=os.environ.get("TMPDIR") or ROOT / "build") as folder:
         os.chmod(folder, 0o711)
         yield pathlib.Path(folder)
 

@@ -143,6 +143,40 @@ no-such-package-5
             self.assertEqual(self.missing_for("test", tier), ["1", "2", "3", "4", "5"])
 
 
+class TemporaryFilesTest(unittest.TestCase):
+    """CTest is a stand-in that leaves a file, prints its TMPDIR, and fails."""
+
+    def folder_of_tests(self, *options, **settings):
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        copy_dev(root)
+        (root / "cmake/packages.txt").write_text("")
+        path = fake_toolchain(root)
+        for name, script in (("ctest", 'touch "${TMPDIR:-.}/left"; echo "TMPDIR=$TMPDIR"; exit 8'),
+                             ("python3", "echo unit"), ("apt-cache", "exit 1"), ("ninja", "")):
+            (root / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
+            (root / "bin" / name).chmod(0o755)
+        result = subprocess.run([root / "dev", "test", *options], capture_output=True, text=True, timeout=60,
+                                env={"PATH": path, "DAYBOOK_DEPS": "system"} | settings)
+        self.assertEqual(result.returncode, 8, result.stderr)
+        return re.search(r"(?m)^TMPDIR=(.*)$", result.stdout)[1]
+
+    def test_the_first_tier_gets_a_folder_in_memory_which_is_removed_afterwards(self):
+        memory = os.statvfs("/dev/shm")
+        if memory.f_bavail * memory.f_frsize < 5 << 30 or memory.f_flag & os.ST_NOEXEC:
+            self.skipTest("/dev/shm is small, or cannot hold programs")
+        for options in ([], ["--first"]):
+            folder = pathlib.Path(self.folder_of_tests(*options))
+            self.assertEqual((folder.parent, folder.exists()), (pathlib.Path("/dev/shm"), False))
+
+    def test_the_second_tier_and_other_builds_use_the_disk(self):
+        for option in ("--rest", "--all", "--release"):
+            self.assertEqual(self.folder_of_tests(option), "", option)
+
+    def test_a_given_folder_is_used_and_kept(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.assertEqual((self.folder_of_tests(TMPDIR=folder), os.listdir(folder)), (folder, ["left"]))
+
+
 class EnvironmentTest(unittest.TestCase):
     """With a stand-in for micromamba, which creates an environment with one program."""
 

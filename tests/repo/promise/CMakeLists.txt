@@ -48,8 +48,11 @@ promise_test(stack kept_stack_test $<TARGET_FILE:beneficiary>)
 promise_test(stack kept_cluster_test $<TARGET_FILE:beneficiary>)
 promise_test(stack routes ${services} ${integrations})
 promise_test(stack topics $<TARGET_FILE:accounts> ${integrations})
-set_tests_properties(promise.kept_stack_test promise.kept_cluster_test promise.kept_mongo_test promise.routes
-  promise.kept_archive_test promise.topics PROPERTIES LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000 TIMEOUT 900)
+set_tests_properties(promise.kept_stack_test promise.kept_mongo_test promise.routes promise.kept_archive_test
+  promise.topics PROPERTIES LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000 TIMEOUT 900)
+# The kept clusters mostly wait, so they may run beside another test that starts a broker.
+set_tests_properties(promise.kept_cluster_test
+  PROPERTIES LABELS "stack;slow" RESOURCE_LOCK kept_clusters COST 1000 TIMEOUT 900)
 set_tests_properties(promise.kept_lake_test PROPERTIES TIMEOUT 900)  # its first run downloads packages
 
 add_executable(promise_contracts contracts.cc)
@@ -62,7 +65,7 @@ set_tests_properties(promise.kept_accounts_test PROPERTIES ENVIRONMENT SST_DUMP=
 promise_test(system kept_transfers_test $<TARGET_FILE:transfers> $<TARGET_FILE:daybook_tool>)
 promise_test(stack kept_replicas_test $<TARGET_FILE:accounts> $<TARGET_FILE:daybook_tool>)
 set_tests_properties(promise.kept_replicas_test
-  PROPERTIES LABELS "stack;slow" RESOURCE_LOCK kafka COST 1000 TIMEOUT 900)
+  PROPERTIES LABELS "stack;slow" RESOURCE_LOCK kept_clusters COST 1000 TIMEOUT 900)
 if(DAYBOOK_INSTALL)
   promise_test(system surface ${PROJECT_BINARY_DIR}/package/DaybookConfig.cmake $<TARGET_FILE:promise_contracts>
     ${services} $<TARGET_FILE:daybook_tool>)

@@ -38,13 +38,15 @@ daybook_random_plans(plans continuous-backup copies cluster failing-disk kills l
                      query-service-rebuild refused-records restore sweeps topics)
 daybook_random_plans(mistakes cluster-mistakes topic-mistakes old-files wrong-files access-mistakes
                      repository-mishaps)
-set(short_plan ${CMAKE_CURRENT_SOURCE_DIR}/plans/query-service-rebuild.json)
-daybook_random_test(finds_duplicates ${short_plan} --seeded-bug=dedup_unchecked_in_store)
-set_tests_properties(random.finds_duplicates PROPERTIES PASS_REGULAR_EXPRESSION "rule 1, duplicate")
-daybook_random_test(finds_wrong_indexes ${short_plan} --seeded-bug=sort_entries_stay)
-set_tests_properties(random.finds_wrong_indexes PROPERTIES PASS_REGULAR_EXPRESSION "rule 2, ")
-daybook_random_test(finds_wrong_totals ${short_plan} --seeded-bug=totals_stay)
-set_tests_properties(random.finds_wrong_totals PROPERTIES PASS_REGULAR_EXPRESSION "rule 2, totals_differ")
-daybook_random_test(finds_stale_tables ${CMAKE_CURRENT_SOURCE_DIR}/plans/new-statements.json
-                    --seeded-bug=statements_uncompared)
-set_tests_properties(random.finds_stale_tables PROPERTIES PASS_REGULAR_EXPRESSION "rule 9, stale_table")
+
+# These runs mostly wait, so they take turns only with each other. They share plans, so each has its own results.
+function(daybook_random_finds name plan option expected)
+  daybook_random_test(${name} ${CMAKE_CURRENT_SOURCE_DIR}/plans/${plan}.json ${option}
+                      --results=${PROJECT_BINARY_DIR}/random/${name})
+  set_tests_properties(random.${name} PROPERTIES RESOURCE_LOCK seeded_bugs PASS_REGULAR_EXPRESSION "${expected}")
+endfunction()
+
+daybook_random_finds(finds_duplicates query-service-rebuild --seeded-bug=dedup_unchecked_in_store "rule 1, duplicate")
+daybook_random_finds(finds_wrong_indexes query-service-rebuild --seeded-bug=sort_entries_stay "rule 2, ")
+daybook_random_finds(finds_wrong_totals query-service-rebuild --seeded-bug=totals_stay "rule 2, totals_differ")
+daybook_random_finds(finds_stale_tables new-statements --seeded-bug=statements_uncompared "rule 9, stale_table")

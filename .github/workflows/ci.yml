@@ -17,7 +17,7 @@ concurrency:
 jobs:
   check:
     runs-on: ubuntu-latest
-    # .ci/run ends by itself at minute 84.
+    # .ci/run ends by itself at minute 87.
     timeout-minutes: 100
     container:
       image: debian:12

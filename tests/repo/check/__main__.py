@@ -40,7 +40,7 @@ STAGES = [
     Stage("sanitizers", sanitizers.changed_modules, is_required=False),
     Stage("rotation", rotation.rotation, is_required=False),
 ]
-CUT_OFF_MINUTE, LAST_MINUTE = 75, 84  # CI is killed at minute 90
+CUT_OFF_MINUTE, LAST_MINUTE = 75, 87  # CI is killed at minute 90
 AFFECTED_MINUTES, ROTATION_MINUTES = 20, 15
 
 

@@ -21,6 +21,7 @@ if(PROJECT_IS_TOP_LEVEL)
     set(cache_settings CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1)
     set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
     add_compile_options("SHELL:-Xclang -fno-pch-timestamp")
+    set(CMAKE_UNITY_BUILD_RELOCATABLE ON)  # ccache hashes the unity files, so they must not name that path either
   endif()
 
   find_program(DAYBOOK_CCACHE ccache)

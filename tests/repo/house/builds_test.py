@@ -60,6 +60,19 @@ class BuildsTest(unittest.TestCase):
         self.commit()
         self.assertEqual(self.compiled(), [APP])
 
+    @unittest.skipUnless(shutil.which("ccache"), "ccache is not installed")
+    def test_a_clone_in_another_folder_finds_the_unity_files_in_the_compiler_cache(self):
+        cache = {"CCACHE_DIR": self.enterContext(tempfile.TemporaryDirectory())}
+        clone = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "clone")
+        self.edit("one", "int first;\n")
+        shutil.copytree(self.root, clone)
+        for root in (self.root, clone):
+            subprocess.run(["ccache", "--zero-stats"], env=os.environ | cache, check=True, capture_output=True)
+            subprocess.run([root / "dev", "build"], env=os.environ | cache, check=True, capture_output=True)
+        counts = subprocess.check_output(["ccache", "--print-stats"], env=os.environ | cache, text=True)
+        self.assertRegex(counts, r"(?m)^cache_miss\t0$")
+        self.assertRegex(counts, r"(?m)^(direct|preprocessed)_cache_hit\t[12]$")
+
     def test_options_that_were_configured_by_hand_stay(self):
         folder = self.root / os.environ.get("DAYBOOK_BUILDS", "build") / "release"
         subprocess.run(["cmake", "--preset=release", f"-B{folder}", "-DOWN_OPTION:BOOL=ON"], cwd=self.root, check=True,

@@ -149,7 +149,8 @@ TEST_F(TwoOfThreeLogsTest, APositionIsReachedInItsPartition) {
                                              PartitionProgress{PartitionId(2), Position(1), Position(1)}));
   EXPECT_TRUE(status.IsPast({first, second}));
   EXPECT_FALSE(status.IsPast({later}));
-  EXPECT_TRUE(runner->Readiness().ok()) << runner->Readiness();
+  // Nothing above waits for the empty partition, whose checkpoint may be loaded last.
+  EXPECT_TRUE(testing::Eventually([&] { return runner->Readiness().ok(); })) << runner->Readiness();
 }
 
 TEST_F(TwoOfThreeLogsTest, APositionWithoutAPartitionIsRefused) {

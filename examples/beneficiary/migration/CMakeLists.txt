@@ -3,7 +3,6 @@ add_subdirectory(merge)
 add_subdirectory(compat)
 add_subdirectory(capture)
 add_subdirectory(write_back)
-add_subdirectory(switch)
 
 add_library(beneficiary_client_topics STATIC client_topics.cc)
 add_library(beneficiary::client_topics ALIAS beneficiary_client_topics)
@@ -18,6 +17,8 @@ endif()
 if(NOT DAYBOOK_BUILD_API)
   return()
 endif()
+
+add_subdirectory(switch)
 
 set(openapi_source ${CMAKE_CURRENT_BINARY_DIR}/openapi_paths.cc)
 add_custom_command(
